@@ -202,6 +202,9 @@ def adopt(client: Client, host: str, yes: bool) -> None:
 @click.option("--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart.")
 @click.option("--keep-entry", is_flag=True, help="Keep the member's entry and votes in the cluster.")
 @test_option
+@click.option(
+    "--trust-first-machine", is_flag=True, help="The first machine that answers joins without a confirmation."
+)
 @click.option("--force", is_flag=True, help="Override the checks that block it, if that is possible.")
 @password_option
 @wait_option
@@ -215,6 +218,7 @@ def rebuild(
     restart_guests: bool,
     keep_entry: bool,
     test_minutes: int,
+    trust_first_machine: bool,
     force: bool,
     password: str | None,
     waits: bool,
@@ -234,6 +238,8 @@ def rebuild(
         "test_minutes": test_minutes,
         "cluster_password": password,
     }
+    if trust_first_machine:  # An older daemon refuses the field.
+        body["trust_first_machine"] = True
     report = client.post(path, body, dry_run="true")
     if lacks_password(report) and sys.stdin.isatty():
         body["cluster_password"] = click.prompt("Root password of the cluster", hide_input=True, err=True)

@@ -67,6 +67,8 @@ class OperationOptions:
     """The known disks that a wipe erases or keeps. None: another kind of operation."""
     test_minutes: int = 0
     """How long the machine tests its memory before anything is erased. 0: no hardware test."""
+    trust_first_machine: bool = False
+    """The machine that gets the answer file joins without a confirmation."""
 
 
 class Stage(StrEnum):

@@ -85,6 +85,9 @@ class RebuildRequest:
     """Keep the member's entry in the cluster; the host joins again under it."""
     test_minutes: int = 0
     """Test the memory for so long, and the disks, before anything is erased. 0: no test."""
+    trust_first_machine: bool = False
+    """In this rebuild, the first machine that answers with the host's MAC address joins the cluster without a
+    confirmation. A machine with another serial number than the known one is still refused."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -139,6 +142,7 @@ class RebuildStarter:
             guests=guest_plan(facts, report.blockers),
             keep_entry=request.keep_entry,
             test_minutes=request.test_minutes,
+            trust_first_machine=request.trust_first_machine,
             overridden=report.blockers,
         )
         operation = await self.operations.start(host_id, Kind.REBUILD, by, options)
@@ -181,7 +185,7 @@ class Rebuild:
         if host.protected:
             raise Conflict(f"{host.hostname} is protected: {host.protected}")
         rejoins.forget(change.db, host.id)
-        identities.update(change.db, host.id, lambda known: known.before_rebuild(options.machine))
+        _expect_machine(change, host, operation, options)
         self.keys.create(change, operation)
         if not self.config.proxmox.installer_url:
             _choose_image(change, host, operation, self.profiles.server_types.product_of(host))
@@ -286,7 +290,8 @@ class Rebuild:
             await context.report(
                 Event.HOST_MACHINE_NEW,
                 f"waiting for confirmation of this machine: {identity.undecided.described}. Confirm it on "
-                "the dashboard, or with `provd machine confirm`",
+                "the dashboard, or with `provd machine confirm`. A rebuild with `trust_first_machine` does "
+                "not wait here",
             )
         left = (self.keys.expiry(context) or now()) - JOIN_TIME - now()
         with trio.move_on_after(max(0.0, left.total_seconds())):
@@ -321,6 +326,23 @@ async def finish_join(context: OperationContext) -> None:
         departures.release_lock(change.db, context.operation.id)
 
     await context.fleet.change(write)
+
+
+def _expect_machine(change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
+    trust = options.trust_first_machine
+    identities.update(
+        change.db, host.id, lambda known: known.before_rebuild(options.machine, trust_first=trust)
+    )
+    if trust:
+        change.note(
+            NewActivity(
+                event=Event.HOST_MACHINE_CONFIRMED,
+                message=f"{operation.started_by} trusts the first machine that answers as {host.mac}, "
+                "for this rebuild",
+                host_id=host.id,
+                operation_id=operation.id,
+            )
+        )
 
 
 def _record_overridden(change: Change, host: Host, operation: Operation, checks: Sequence[Check]) -> None:

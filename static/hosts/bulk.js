@@ -108,11 +108,11 @@ async function checkAll() {
 }
 
 // One after the other. If one is refused, the others still start.
-async function rebuild({ typed, cluster_password: secret, test_minutes: minutes }) {
+async function rebuild({ typed, cluster_password: secret, test_minutes: minutes, trust_first_machine: trust }) {
   if (typed.trim() !== `rebuild ${allowed.length}`) {
     throw new Problem(0, `Type “rebuild ${allowed.length}” to confirm.`, "typed");
   }
-  const request = { cluster_password: secret || undefined, test_minutes: Number(minutes) };
+  const request = { cluster_password: secret || undefined, test_minutes: Number(minutes), trust_first_machine: Boolean(trust) };
   let begun = 0;
   let id;
   while ((id = allowed.shift()) !== undefined) {

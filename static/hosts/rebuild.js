@@ -42,9 +42,9 @@ export function wireRebuild(id) {
     if ([...CHOICES, "cluster_password"].includes(target.name)) check();
   });
 
-  wireForm("rebuild-form", async ({ cluster_password: password, test_minutes: minutes, force }) => {
+  wireForm("rebuild-form", async ({ cluster_password: password, test_minutes: minutes, trust_first_machine: trust, force }) => {
     const request = { cluster_password: password || undefined, ...choices, test_minutes: Number(minutes), force };
-    const operation = await post(path, request);
+    const operation = await post(path, { ...request, trust_first_machine: Boolean(trust) });
     location.assign(`/ops/${operation.id}`);
   });
 }

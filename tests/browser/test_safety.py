@@ -62,3 +62,16 @@ def test_a_confirmation_is_only_for_the_checked_selection(lab: Homelab, page: Pa
     expect(confirm).to_have_count(0)
     page.get_by_role("button", name="Check the hosts").click()
     expect(confirm).to_have_text("Wipe 1 host and create the cluster")
+
+
+def test_the_dialog_can_trust_the_first_machine(lab: Homelab, page: Page) -> None:
+    host = lab.register(lab.machine(1), serial=None)
+    open_page(page, f"/hosts/{host['id']}")
+    page.locator("#open-rebuild").click()
+    trust = page.get_by_label("Trust the first machine")
+    expect(trust).not_to_be_checked()
+    trust.check()
+    page.locator("#rebuild-hostname").fill(host["hostname"])
+    page.locator("#rebuild-go").click()
+    page.wait_for_url("**/ops/*")
+    assert lab.world.rows("SELECT trusts_first FROM identities") == [(1,)]

@@ -120,3 +120,20 @@ def test_asks_about_a_new_machine_from_its_installation_on() -> None:
     asked = [state for state in State if identity.question(state, must_confirm=True)]
     assert asked == [State.INSTALLING, State.INSTALLED, State.FIRST_BOOT, State.JOINING]
     assert not any(identity.question(state, must_confirm=False) for state in State)
+
+
+def test_the_first_machine_is_trusted_for_one_rebuild() -> None:
+    trusted = (
+        HostIdentity().before_rebuild(None, trust_first=True).after_request(NUC).after_installation((DISK,))
+    )
+    assert trusted.established
+    assert trusted.question(State.FIRST_BOOT, must_confirm=True) is None
+    for ended in (trusted, trusted.after_success()):
+        assert not ended.before_rebuild(None).after_request(NUC).established
+
+
+def test_trust_in_the_first_machine_does_not_cover_a_second_or_another_one() -> None:
+    waiting = HostIdentity(known=NUC).before_rebuild(None, trust_first=True)
+    assert waiting.after_request(OTHER).question(State.PXE_BOOTED, must_confirm=True) is Question.OTHER
+    contested = waiting.after_request(NUC).after_second_machine()
+    assert contested.question(State.FIRST_BOOT, must_confirm=True) is Question.NEW

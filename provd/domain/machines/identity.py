@@ -173,11 +173,13 @@ class HostIdentity:
     """An operator has confirmed `known`, or entered it."""
     undecided: Identity | None = None
     """The last machine that requested the answer file, unless it is the confirmed one."""
+    trusts_first: bool = False
+    """In this rebuild, the machine that gets the answer file needs no confirmation."""
 
     @property
     def established(self) -> bool:
-        """Whether the last machine is the confirmed one."""
-        return self.confirmed and self.undecided is None
+        """Whether the last machine is the confirmed one, or is trusted for this rebuild."""
+        return self.confirmed if self.undecided is None else self.trusts_first
 
     def is_confirmed_as(self, label: Identity) -> bool:
         """Whether the known machine is confirmed and has the serial number or UUID of `label`."""
@@ -187,12 +189,12 @@ class HostIdentity:
             return bool(self.known.uuid) and _in_one_order(label.uuid) == _in_one_order(self.known.uuid)
         return bool(set(map(_plain, label.serials)) & set(map(_plain, self.known.serials)))
 
-    def before_rebuild(self, running: Identity | None) -> "HostIdentity":
+    def before_rebuild(self, running: Identity | None, *, trust_first: bool = False) -> "HostIdentity":
         """`running` is the machine of the cluster member that is rebuilt, as its system reports it."""
         match = compare(self.known, running) if running is not None else Match.OTHER
         if match is Match.SAME or (match is Match.UNCLEAR and not self.confirmed):
-            return HostIdentity(known=running, confirmed=True)
-        return evolve(self, undecided=None)
+            return HostIdentity(known=running, confirmed=True, trusts_first=trust_first)
+        return evolve(self, undecided=None, trusts_first=trust_first)
 
     def after_request(self, machine: Identity) -> "HostIdentity":
         """After `machine` has requested the answer file."""
@@ -202,7 +204,9 @@ class HostIdentity:
 
     def after_second_machine(self) -> "HostIdentity":
         """After a second machine has requested the answer file that the first one got: which is the host?"""
-        return self if self.undecided is not None else evolve(self, confirmed=False, undecided=self.known)
+        if self.undecided is not None:
+            return evolve(self, trusts_first=False)
+        return HostIdentity(known=self.known, undecided=self.known)
 
     def after_installation(self, disks: tuple[Disk, ...]) -> "HostIdentity":
         """With the disks from the installer's report."""
@@ -220,4 +224,4 @@ class HostIdentity:
             return None
         if BOOTS[state] is Boots.INSTALLER and compare(self.known, self.undecided) is Match.OTHER:
             return Question.OTHER
-        return Question.NEW if must_confirm and state in ANSWERED else None
+        return Question.NEW if must_confirm and not self.established and state in ANSWERED else None

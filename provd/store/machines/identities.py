@@ -22,8 +22,15 @@ def get(db: Db, host_id: HostId) -> HostIdentity:
 
 def put(db: Db, host_id: HostId, identity: HostIdentity) -> None:
     db.execute(
-        "INSERT OR REPLACE INTO identities (host_id, known, confirmed, undecided) VALUES (?, ?, ?, ?)",
-        (host_id, _text(identity.known), identity.confirmed, _text(identity.undecided)),
+        """INSERT OR REPLACE INTO identities (host_id, known, confirmed, undecided, trusts_first)
+           VALUES (?, ?, ?, ?, ?)""",
+        (
+            host_id,
+            _text(identity.known),
+            identity.confirmed,
+            _text(identity.undecided),
+            identity.trusts_first,
+        ),
     )
 
 
@@ -60,6 +67,7 @@ def decide(db: Db, host_id: HostId, key: str, *, accept: bool) -> Identity:
         HostIdentity(
             known=machine if accept else before.known,
             confirmed=accept or before.confirmed,
+            trusts_first=before.trusts_first,
         ),
     )
     return machine
@@ -74,5 +82,8 @@ def _identity(row: sqlite3.Row) -> HostIdentity:
         return PARSER.structure(json.loads(text), Identity) if text is not None else None
 
     return HostIdentity(
-        known=parsed(row["known"]), confirmed=bool(row["confirmed"]), undecided=parsed(row["undecided"])
+        known=parsed(row["known"]),
+        confirmed=bool(row["confirmed"]),
+        undecided=parsed(row["undecided"]),
+        trusts_first=bool(row["trusts_first"]),
     )

@@ -16,7 +16,7 @@ from provd.installer.plan import plan_or_reason
 from provd.progress.last_attempt import last_attempt
 from provd.store import activity, inventory_outbox, operations
 from provd.store.database import Db
-from provd.store.machines import hardware
+from provd.store.machines import hardware, identities
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.boot_once import boot_once_view
 from provd.web.hosts.boot_trail import trail_view
@@ -129,6 +129,8 @@ def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> d
         "preflight": preflight,
         "needs_password": needs_password(parts, host),
         "takes_password": parts.passwords.configured is None and parts.cluster_access.joins(host),
+        "must_confirm": parts.cluster_access.must_confirm(host)
+        and not parts.store.read(lambda db: identities.get(db, host.id)).confirmed,
         "existing_node": parts.cluster_access.section.existing_node,
     }
 

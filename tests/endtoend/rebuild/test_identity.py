@@ -42,3 +42,18 @@ async def test_other_hardware_is_erased_only_if_an_operator_accepts_it(world: Wo
     world.power_on(machine)
     assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
     assert machine.wipes() == 1
+
+
+async def test_a_trusted_first_machine_joins_without_a_question(world: World) -> None:
+    await world.start()
+    machine = world.machine()
+    host = await world.register(machine, serial=None)
+    started = await provd(
+        "host", "rebuild", host["hostname"], "--trust-first-machine", "--yes", config=world.lab.configuration
+    )
+    assert started.status == 0, started.err
+    await world.restart_killed()
+    world.power_on(machine)
+    [operation] = (await world.call("GET", "/api/operations"))["operations"]
+    assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
+    assert Event.HOST_MACHINE_NEW not in await world.events(operation)

@@ -312,7 +312,7 @@ async def test_the_checks_decide_what_to_confirm(
     assert page.all("data-check") == [result.name for result in Result]
     assert ("disabled" in page.by_id("rebuild-go")) == (typed is None)
     fields = [name for name in page.all("name") if name != "cluster_password"]
-    assert fields == ["test_minutes", *([typed] if typed else [])]
+    assert fields == ["trust_first_machine", "test_minutes", *([typed] if typed else [])]
 
 
 async def test_the_api_sends_the_checks_as_a_form(parts: Parts) -> None:
