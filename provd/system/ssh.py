@@ -30,6 +30,7 @@ import trio
 from attrs import define, frozen
 
 from provd.domain.errors import HostKeyMismatch, SshFailed
+from provd.domain.text.untrusted_json import one_line
 from provd.system.keys import KeyPair
 
 if TYPE_CHECKING:  # functions import it: most of the time, an idle provd needs no SSH
@@ -75,6 +76,12 @@ class Completed:
     exit_status: int
     stdout: str
     stderr: str
+
+    @property
+    def last_lines(self) -> str:
+        """The end of stderr on one line. Programs print their progress first, and why they failed last."""
+        lines = [line.strip() for line in self.stderr.splitlines() if line.strip()]
+        return " / ".join(map(one_line, lines[-3:]))
 
 
 @frozen

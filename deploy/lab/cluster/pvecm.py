@@ -23,10 +23,14 @@ from deploy.lab.cluster.membership import (
     lock_failure,
 )
 from deploy.lab.cluster.options import Call, Usage, parse
-from deploy.lab.cluster.services import create_cluster, kill_node, meet_members, remove_node
+from deploy.lab.cluster.services import create_cluster, kill_node, meet_members, remove_node, stop_corosync
 from deploy.lab.cluster.status import Partition, cluster_information, membership, quorum_information
 
 DIED = 255  # the exit status of Perl's die() without errno
+COROSYNC_FAILED = (
+    "Job for corosync.service failed because the control process exited with error code.\n"
+    'See "systemctl status corosync.service" and "journalctl -xeu corosync.service" for details.\n'
+)
 PMXCFS_DOWN = (
     "".join(f"ipcc_send_rec[{number}] failed: Connection refused\n" for number in (1, 2, 3))
     + "Unable to load access control list: Connection refused\n"
@@ -115,9 +119,17 @@ def create(machine: Machine, cluster: Cluster, call: Call) -> int:
     if (machine.pve / "corosync.conf").exists():
         return _die("cluster config '/etc/pve/corosync.conf' already exists", DIED)
     print("Corosync Cluster Engine Authentication key generator.")
+    print("Gathering 2048 bits for key from /dev/urandom.")
+    print("Writing corosync key to /etc/corosync/authkey.")
     print("Writing corosync config to /etc/pve/corosync.conf")
     create_cluster(machine, call.arguments[0], call.links.get("0", machine.read().ip))
-    print("Restart corosync and cluster filesystem")
+    print("Restart corosync and cluster filesystem", flush=True)
+    with cluster.edit() as state:
+        state.read_only_until = time.time() + state.timings.pmxcfs_connects
+    if state.faults.corosync_fails:
+        stop_corosync(machine)
+        sys.stderr.write(COROSYNC_FAILED)
+        return _die("command 'systemctl restart corosync pve-cluster' failed: exit code 1", DIED)
     return 0
 
 
@@ -141,6 +153,7 @@ def delnode(machine: Machine, cluster: Cluster, call: Call) -> int:
 def updatecerts(machine: Machine, cluster: Cluster, call: Call) -> int:
     me = machine.read()
     state = cluster.read()
+    time.sleep(max(0, state.read_only_until - time.time()))
     deadline = time.monotonic() + state.timings.quorum_wait
     clustered = (machine.pve / "corosync.conf").exists()
     while clustered and not (me.corosync and Partition(state, me.hostname).quorate):

@@ -2,6 +2,7 @@
 
 import json
 import sys
+import time
 import uuid
 
 from deploy.lab.cluster.machine import Machine
@@ -14,6 +15,8 @@ ROLES = {"PVEAuditor": ["Datastore.Audit", "Sys.Audit", "VM.Audit"]}
 
 def pveum(machine: Machine, words: list[str]) -> int:
     with cluster_of(machine).edit() as state:
+        if time.time() < state.read_only_until:
+            return _die("cfs-lock 'file-user_cfg' error: no quorum!")
         match words:
             case ["user", "delete", user]:
                 if state.users.pop(user, None) is None:

@@ -66,6 +66,7 @@ class Timings:
     ring_stall: float = 0.2  # 6.6, after a corosync ended without a leave message
     lock_expiry: float = 120.0  # 120, of a cluster lock whose holder could not release it
     quorum_seen: float = 0.1  # 1, until /etc/pve shows that quorum is back
+    pmxcfs_connects: float = 0.5  # 5, until /etc/pve is writable after `pvecm create`
     status_lag: float = 110.0  # nearly 120, until /cluster/status shows it
     ha_move: float = 0.2  # 22 to 32, until HA services have left a node in maintenance
     cert_cache: float = 60.0  # 60, other members refuse to proxy to a changed certificate
@@ -167,6 +168,7 @@ class ClusterState:
     ssh_port: int = 0  # the same for SSH, where Proxmox has 22
     nodes: dict[str, ClusterNode] = Factory(dict)
     lock_held_until: float | None = None  # Unix time
+    read_only_until: float = 0.0  # Unix time at which pmxcfs of a new cluster connects to corosync
     quorum_regained_at: float = 0.0  # Unix time of the `pvecm expected` that gave quorum back
     tfa: str | None = None  # "totp" or "webauthn", on root@pam
     totp_code: str = "123456"

@@ -17,16 +17,12 @@ USER = "provd@pve"
 
 # It can run again after a lost connection. The value of a token cannot be read a second time, so the user is
 # created again, which deletes the former token.
+# /etc/pve stays read-only for some seconds after corosync has quorum. `pvecm updatecerts` waits for that.
 _CREATE = f"""\
 r="${{PROVD_ROOT:-}}" key="$1"
 shift
 [ -e "$r/etc/pve/corosync.conf" ] || pvecm create "$@" >&2 || exit
-tries=60
-until LC_ALL=C pvecm status 2>&1 | grep -q '^Quorate: *Yes'; do
-    tries=$((tries - 1))
-    [ "$tries" -gt 0 ] || {{ echo "no quorum after a minute, see \\`journalctl -u corosync\\`" >&2; exit 1; }}
-    sleep 1
-done
+systemctl start corosync && pvecm updatecerts >&2 || exit
 keys="$r/etc/pve/priv/authorized_keys"
 grep -qsF -- "$key" "$keys" || echo "$key" >>"$keys" || exit
 pveum user delete {USER} >/dev/null 2>&1

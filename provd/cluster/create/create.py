@@ -20,7 +20,6 @@ from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import Fact, State
-from provd.domain.text.untrusted_json import one_line
 from provd.store.host_changes import Change
 from provd.system.ssh import Session
 
@@ -54,7 +53,7 @@ class ClusterCreation:
             done = await session.run(create_command(self._name, (ssh.address, *links), key))
             if done.exit_status != 0:
                 raise JoinFailed(
-                    f"{context.operation.hostname} could not create the cluster: {one_line(done.stderr)}"
+                    f"{context.operation.hostname} could not create the cluster: {done.last_lines}"
                 )
             return parse_created(done.stdout)
 
