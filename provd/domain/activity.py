@@ -74,8 +74,13 @@ class Event(StrEnum):
     BOOT_PHONE_HOME = "boot.phone_home"
     BOOT_MISSING_HOP = "boot.missing_hop"
     """The next step is missing."""
+    BOOT_DIRECT = "boot.direct"
+    """The live system got stuck, so the boot loader starts the installer."""
     BOOT_FLOOD = "boot.flood"
     """There were too many steps to log them all."""
+
+    # From the log of the Proxmox installer
+    INSTALLER_PROGRESS = "installer.progress"
 
     # Machines that are not registered
     MACHINE_SIGHTED = "machine.sighted"

@@ -31,6 +31,8 @@ class CompositeFile:
     parts: tuple[Part, ...]
     etag: str
     """A strong validator, with quotes (RFC 9110 §8.8.3)."""
+    private: bool = False
+    """Its layout differs between operations, so a cache must keep no part of it."""
     size: int = field(init=False)
 
     @size.default

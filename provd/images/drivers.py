@@ -44,6 +44,8 @@ UNWANTED = (
 )
 KERNEL_VERSION_AT = 0x20E
 """The offset of its version in a kernel, minus 0x200 (Linux x86 boot protocol)."""
+KERNEL_HEADER = 0x10300
+"""Bytes at the start of a kernel that include its version."""
 
 
 def write_drivers(

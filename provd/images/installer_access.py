@@ -14,14 +14,15 @@ from attrs import frozen
 from provd.config.provisioning import Config
 from provd.domain.errors import BadImage, Invalid, NotFound
 from provd.domain.hosts import Host, HostId, OperationId
+from provd.domain.installation.boot_mode import BootMode
 from provd.domain.lifecycle import Boots
 from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
 from provd.images.composite_file import CompositeFile
-from provd.images.installer_files import ISO, KERNEL, installer_files
+from provd.images.installer_files import INITRD, ISO, KERNEL, MERGED, installer_files
 from provd.images.installer_mode import MODE_FILE_SIZE, TOKEN_SINCE, installer_of, version_of
 from provd.images.iso import PLACEHOLDER
-from provd.images.live_file import LIVE, can_start_live, live_file
+from provd.images.live_file import LIVE, can_start_live, can_start_relay, live_file, with_relay
 from provd.live_system.settings import settings_archive
 from provd.live_system.system import LiveSystem
 from provd.store import hosts, images, operations
@@ -70,6 +71,9 @@ class InstallerAccess:
         self._fleet = fleet
         self._mode_file = mode_file
         self._seal = seal
+        self.stuck_live_systems: set[OperationId] = set()
+        """Operations whose machine requested the live system, which has not reached provd since, or gave up.
+        A restart of provd forgets them, which costs such a machine one more boot."""
 
     def base_url(self, operation: Operation) -> str:
         """The base URL of the operation's installer files. Always the same for one operation."""
@@ -77,10 +81,17 @@ class InstallerAccess:
         content_id = _content_id(image) if image is not None else "none"
         return f"{self._url}/{self._token(operation.id)}-{content_id}"
 
-    def has_live_system(self, operation: Operation) -> bool:
-        """Whether the files of the operation include `live.img`."""
-        image = self._fleet.store.read(lambda db: _image_of(db, operation.id))
-        return image is not None and can_start_live(self._directory / image.name, self.live_system)
+    def boot_mode(self, image: Image | None) -> BootMode:
+        """What a rebuild with this image gets at its first boot."""
+        if image is None or self._elsewhere:
+            return BootMode.PLAIN
+        directory = self._directory / image.name
+        if can_start_live(directory, self.live_system):
+            return BootMode.LIVE
+        return BootMode.RELAY if can_start_relay(directory, self.live_system) else BootMode.PLAIN
+
+    def boot_mode_of(self, operation: Operation) -> BootMode:
+        return self.boot_mode(self._fleet.store.read(lambda db: _image_of(db, operation.id)))
 
     def find_live_image(self, db: Db) -> Image | None:
         """An image whose kernel can start the live system, the default first."""
@@ -135,9 +146,11 @@ class InstallerAccess:
         # A wrong id could put this image into a cache in place of another one.
         if offer is None or content_id != _content_id(offer.image):
             return None
-        # Not cached: three stat calls take 0.1 ms.
-        files = self._files(offer)
-        file = self._live_file(offer, files[ISO]) if name == LIVE else files.get(name)
+        if name == LIVE:
+            self.stuck_live_systems.add(operation_id)
+        elif name in (ISO, MERGED):
+            self.stuck_live_systems.discard(operation_id)
+        file = self._file(offer, name)
         if file is None or (offer.erases and name not in (KERNEL, LIVE)):
             return None
         return Served(name=name, file=file, host_id=offer.host.id, operation_id=operation_id)
@@ -169,6 +182,15 @@ class InstallerAccess:
         """The token in the ISO, as NAME:SECRET. Anyone with the ISO's URL can read it."""
         return Secret(f"provd:{self._token(operation_id)}")
 
+    def _file(self, offer: "_Offer", name: str) -> CompositeFile | None:
+        # Not cached: three stat calls take 0.1 ms.
+        files = self._files(offer)
+        if name == LIVE:
+            return self._live_file(offer, files[ISO])
+        if name in (INITRD, MERGED) and self.boot_mode(offer.image) is not BootMode.PLAIN:
+            return with_relay(files[name], self.live_system, settings_archive(self._variables(offer), {}))
+        return files.get(name)
+
     def _files(self, offer: "_Offer") -> Mapping[str, CompositeFile]:
         image = offer.image
         try:
@@ -181,14 +203,10 @@ class InstallerAccess:
         directory = self._directory / offer.image.name
         if not can_start_live(directory, self.live_system):
             return None
-        variables: dict[str, object] = {
-            "mac": offer.host.mac,
-            "url": f"{self._public_url}/api/hosts/{offer.host.id}/live-system",
-            "token": self.live_token(offer.operation.id).reveal(),
-        }
+        variables = self._variables(offer)
         if offer.erases:
             settings = settings_archive({**variables, "task": "wipe"}, {})
-            return live_file(directory, self.live_system, settings, tools=True)
+            return live_file(directory, self.live_system, settings)
         variables |= {
             "task": "install",
             "iso": f"{self.base_url(offer.operation)}/{ISO}",
@@ -200,7 +218,15 @@ class InstallerAccess:
             disks = " ".join(self._disks_of(offer.host))
             variables |= {"task": "test", "seconds": 60 * minutes, "disks": disks}
         settings = settings_archive(variables, {"placeholder": PLACEHOLDER})
-        return live_file(directory, self.live_system, settings, tools=bool(offer.operation.test_minutes))
+        return live_file(directory, self.live_system, settings)
+
+    def _variables(self, offer: "_Offer") -> dict[str, object]:
+        """What the relay and all tasks need."""
+        return {
+            "mac": offer.host.mac,
+            "url": f"{self._public_url}/api/hosts/{offer.host.id}/live-system",
+            "token": self.live_token(offer.operation.id).reveal(),
+        }
 
     def _token(self, operation_id: OperationId) -> str:
         """The operation's number and a secret derived from it."""

@@ -21,6 +21,9 @@ DIRECTORIES = ("bin", "dev", "etc", "lib", "proc", "sys", "tasks", "tmp")
 TOOLS = ("hdparm", "memtester", "nvme", "smartctl")
 """Programs that only some tasks need."""
 
+ELF, EM_X86_64 = b"\x7fELF", 62
+"""See elf(5)."""
+
 INSTALLER_INIT = 1
 """An inode number."""
 
@@ -36,6 +39,10 @@ class LiveSystem:
     tools: Mapping[str, Path] = field(factory=dict)
     """The same for programs that only some tasks need, with their libraries."""
 
+    def is_usable(self) -> bool:
+        """False also if busybox was removed after provd started."""
+        return bool(self.archive) and all(path.exists() for path in self.binaries.values())
+
     def lacks(self, *programs: str) -> list[str]:
         """Those that are not installed on provd's machine."""
         return [name for name in programs if f"provd/bin/{name}" not in self.tools]
@@ -46,6 +53,8 @@ def build_system() -> LiveSystem:
     busybox = find_program(BUSYBOX)
     if busybox is None or libraries(busybox):
         return LiveSystem(b"", "install busybox-static, then restart provd")
+    if is_for_other_processor(busybox):
+        return LiveSystem(b"", f"{busybox} does not run on the hosts: run provd on an x86-64 machine")
     tools = find_tools()
     directories = {str(parent) for name in tools for parent in PurePath(name).parents[:-2]}
     entries = [
@@ -96,10 +105,17 @@ def find_program(name: str) -> Path | None:
     return Path(found).resolve() if found else None
 
 
+def is_for_other_processor(program: Path) -> bool:
+    """Hosts are x86-64 machines, but provd may run on a Raspberry Pi."""
+    with program.open("rb") as file:
+        header = file.read(20)
+    return header.startswith(ELF) and int.from_bytes(header[18:], "little") != EM_X86_64
+
+
 def libraries(program: Path) -> list[Path]:
     """The shared libraries of a program, and the loader for them."""
     with program.open("rb") as file:
-        if file.read(4) != b"\x7fELF":
+        if file.read(4) != ELF:
             return []  # a script: the variable below would apply to its interpreter
     # With this variable, the loader prints them instead of starting the program (ld.so(8)). A static program
     # has no loader, and prints its help.

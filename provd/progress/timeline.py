@@ -218,7 +218,7 @@ def _no_download(_: Setting) -> str:
     return (
         "loaded the live system, but it did not continue. Usual causes: no driver for the network card, "
         "or the link came up slowly: make the switch port an edge port. Restart the machine: the next time, "
-        "GRUB downloads the ISO itself, which takes longer"
+        "a rebuild without hardware test starts the installer directly"
     )
 
 

@@ -6,11 +6,13 @@ from playwright.sync_api import Page, expect
 
 from browser.homelab import Homelab
 from browser.pages import never_loaded_again, open_page
+from endtoend.live_image import IMAGE
 from images.iso_maker import make_iso
 
 
 def test_an_iso_is_uploaded(lab: Homelab, page: Page, tmp_path: Path) -> None:
     """It is imported, verified and removed without reloading the page."""
+    lab.call("DELETE", f"/api/images/{IMAGE}", expect=204)
     iso = make_iso(tmp_path / "a.iso")
     open_page(page, "/images")
     with never_loaded_again(page):

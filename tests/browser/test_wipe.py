@@ -7,13 +7,11 @@ from browser.browser_errors import Witness
 from browser.homelab import Homelab
 from browser.pages import open_page
 from deploy.lab.machine.hardware import gpu_node
-from endtoend.live_image import import_live_image
 
 
 def test_nothing_is_erased_if_no_disk_is_selected(lab: Homelab, page: Page, witness: Witness) -> None:
     """All known disks are selected at first."""
     witness.announce("status of 422")
-    lab.do(import_live_image, lab.world)
     machine = lab.machine()
     host = lab.register(machine, options={"cluster": "none"})
     lab.rebuild(host)
@@ -31,7 +29,6 @@ def test_nothing_is_erased_if_no_disk_is_selected(lab: Homelab, page: Page, witn
 
 def test_a_label_stays_with_its_disk(lab: Homelab, page: Page) -> None:
     """Also if the machine starts again, and its kernel names the disks differently."""
-    lab.do(import_live_image, lab.world)
     machine = lab.machine(hardware=gpu_node("02:00:00:00:01:01", "127.77.1.1"))
     host = lab.register(machine, options={"cluster": "none"})
     request = {"hostname": host["hostname"]}
@@ -51,7 +48,6 @@ def test_a_label_stays_with_its_disk(lab: Homelab, page: Page) -> None:
 
 def test_disks_are_selected_and_erased(lab: Homelab, page: Page) -> None:
     """The certificate can be opened from the page of the host."""
-    lab.do(import_live_image, lab.world)
     machine = lab.machine()
     host = lab.register(machine, options={"cluster": "none"})
     open_page(page, f"/hosts/{host['id']}")

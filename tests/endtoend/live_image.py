@@ -1,16 +1,16 @@
 """An installer image that can start the live system."""
 
-from functools import partial
+from deploy.lab.homelab import Lab
+from provd.config.provisioning import load_config
+from provd.images.library import ImageLibrary
+from provd.store.change_signal import ChangeSignal
+from provd.store.database import Store
+from provd.store.host_changes import Fleet
 
-from deploy.lab.installer_image import write_installer_iso
-from endtoend.world import World
+IMAGE = "lab"
 
 
-async def import_live_image(world: World) -> None:
-    """The daemon must run."""
-    path = world.lab.directory / "pve.iso"
-    write_installer_iso(path)
-    job = await world.call("POST", "/api/images", {"path": str(path)}, expect=202)
-    look = partial(world.call, "GET", f"/api/images/jobs/{job['id']}")
-    job = await world.when(look, lambda now: now["state"] not in ("running", "waiting"))
-    assert job["state"] == "done", job
+async def import_live_image(lab: Lab, store: Store) -> None:
+    """Before the daemon starts."""
+    library = ImageLibrary(load_config(lab.configuration, {}), Fleet(store, ChangeSignal()))
+    await library.import_iso(lab.iso, by="a test", name=IMAGE)

@@ -29,6 +29,7 @@ from deploy.lab.machine.existing_member import make_existing_member
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machine.member import Member
 from endtoend.forked import ForkedProcess, start_provd
+from endtoend.live_image import import_live_image
 from provd.domain.activity import Event
 from provd.domain.lifecycle import State
 from provd.store.database import open_store
@@ -60,27 +61,27 @@ class DaemonProxy:
             while self.inside:
                 await trio.sleep(0.01)
 
-    async def serve(self, *, task_status: trio.TaskStatus[int]) -> None:
+    async def serve(self, port: int, *, task_status: trio.TaskStatus[int]) -> None:
         async with trio.open_nursery() as nursery:
-            listeners = await nursery.start(trio.serve_tcp, self._receive, 0)
+            listeners = await nursery.start(trio.serve_tcp, partial(self._receive, port), 0)
             task_status.started(listeners[0].socket.getsockname()[1])
 
-    async def _receive(self, machine: trio.SocketStream) -> None:
+    async def _receive(self, port: int, machine: trio.SocketStream) -> None:
         async with machine:
             await self.guard()
             while not self.open.is_set():
                 await self.open.wait()
             self.inside += 1
             try:
-                await self._forward(machine)
+                await self._forward(port, machine)
             except* (OSError, trio.BrokenResourceError, trio.ClosedResourceError):
                 pass
             finally:
                 self.inside -= 1
 
-    async def _forward(self, machine: trio.SocketStream) -> None:
+    async def _forward(self, port: int, machine: trio.SocketStream) -> None:
         async with (
-            await trio.open_tcp_stream("127.0.0.1", self.daemon_port) as daemon,
+            await trio.open_tcp_stream("127.0.0.1", port) as daemon,
             trio.open_nursery() as nursery,
         ):
             nursery.start_soon(_pump, machine, daemon)
@@ -171,6 +172,11 @@ class World:
         document = yaml.safe_load(self.lab.configuration.read_text())
         change(document)
         self.lab.configuration.write_text(yaml.safe_dump(document))
+
+    def use_installer_url(self) -> None:
+        """Machines get the installer from another web server, without live system and relay."""
+        url = f"http://127.0.0.1:{self.lab.ports.files}"
+        self.configure(lambda document: document["proxmox"].update(installer_url=url))
 
     async def set_deadline(self, state: str, seconds: float | None) -> None:
         """Change the deadline of a state, also for hosts that are in it now. None restores the default."""
@@ -413,7 +419,9 @@ async def open_world(directory: Path, *, members: int = 1, trusted: bool = False
     If `trusted`, the daemon has an API token and an SSH key for the cluster in addition to the password.
     """
     proxy = DaemonProxy(daemon_port=free_port())
-    lab = prepare(directory, port=proxy.daemon_port, members=members, specs=(), trusted=trusted)
+    lab = prepare(
+        directory, port=proxy.daemon_port, members=members, specs=(), trusted=trusted, own_images=True
+    )
     cluster = Cluster.open(lab.cluster_dir)
     client = httpx.AsyncClient(
         base_url=lab.public_url,
@@ -425,13 +433,15 @@ async def open_world(directory: Path, *, members: int = 1, trusted: bool = False
     share_certificate(lab.directory / "state")
     async with client, trio.open_nursery() as nursery:
         await nursery.start(serve_files, lab.directory / "files", lab.ports.files)
-        port = await nursery.start(proxy.serve)
+        port = await nursery.start(proxy.serve, proxy.daemon_port)
+        image_port = await nursery.start(proxy.serve, lab.ports.images)
         world = World(lab, cluster, proxy, client, nursery, directory / "provd.log")
-        with open_store(world.database):
-            pass  # an empty one, so that the daemon does not run all migrations
+        with open_store(world.database) as store:
+            await import_live_image(lab, store)
 
         def through_the_proxy(document: Json) -> None:
             document["server"]["public_url"] = f"http://127.0.0.1:{port}"
+            document["server"]["image_url"] = f"http://127.0.0.1:{image_port}"
 
         world.configure(through_the_proxy)
         await world.more_members(members)

@@ -8,6 +8,8 @@ class Faults:
     """Each fault is checked when it matters, so tests can change it while the machine is off."""
 
     never_powers_on: bool = False
+    no_live_driver: bool = False
+    """Only the installer has a driver for the network card, the live system has none."""
     answer_response_lost: bool = False
     """The first answer file gets lost. An operator at the console requests it again."""
     memory_fails: bool = False

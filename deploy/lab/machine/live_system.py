@@ -4,6 +4,7 @@ import json
 import re
 import shlex
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
 from uuid import uuid4
 
 import trio
@@ -18,6 +19,7 @@ from deploy.lab.machine.requests import request
 
 _SETTINGS = re.compile(rb"070701[0-9A-Fa-f]{48}([0-9A-Fa-f]{8})[0-9A-Fa-f]{48}provd/settings\0")
 _PAUSE = 0.05
+_DOWNLOADS = 5
 
 
 class Refused(Exception):
@@ -25,7 +27,7 @@ class Refused(Exception):
 
 
 def find_settings(boots: Boots) -> Mapping[str, str] | None:
-    """The shell variables in the initrd. None: it is not the live system."""
+    """The shell variables in the initrd. None: provd added nothing. Without `task`: only the relay."""
     for image in boots.initrds:
         if (found := _SETTINGS.search(image.content)) is not None:
             start = found.start() + (found.end() - found.start() + 3) // 4 * 4
@@ -84,12 +86,16 @@ class LiveSystem:
         await self._post("progress", "memory and disks passed their tests")
         return True
 
-    async def download_iso(self) -> Image:
-        """As a file in the initial file system, like iPXE does it."""
-        reply = await request("GET", self.settings["iso"], source_ip=self.source_ip, at_most=4 << 30)
-        if len(reply.body) != int(self.settings["size"]):
-            raise InstallerRefused(f"{self.settings['iso']}: {len(reply.body)} bytes")
-        return Image(url=self.settings["iso"], arguments="proxmox.iso", content=reply.body)
+    async def download_iso(self) -> Image | None:
+        """As a file in the initial file system, like iPXE does it. None: it gave up. Raises `Refused`."""
+        for _ in range(_DOWNLOADS):
+            with suppress(InstallerRefused):
+                reply = await request("GET", self.settings["iso"], source_ip=self.source_ip, at_most=4 << 30)
+                if len(reply.body) == int(self.settings["size"]):
+                    return Image(url=self.settings["iso"], arguments="proxmox.iso", content=reply.body)
+            await trio.sleep(_PAUSE)
+        await self._post("gave-up", "the live system cannot download the installer")
+        return None
 
     async def _ask_disks(self) -> Sequence[str]:
         known = system_information(self.hardware, self.release)

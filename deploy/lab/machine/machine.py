@@ -162,7 +162,8 @@ class Machine:
         self._enter(Phase.FIRMWARE, "starts a network boot")
         await self._moment(1)
         boots = await network_boot(self.public_url, self.mac, self._hardware(), self.ip, self._say)
-        if boots is not None and (settings := find_settings(boots)) is not None:
+        settings = find_settings(boots) if boots is not None else None
+        if boots is not None and settings is not None and "task" in settings:
             if (image := await self._run_live_system(settings)) is None:
                 return settings["task"] != "wipe"
             boots = evolve(boots, initrds=(*boots.initrds, image))
@@ -181,6 +182,9 @@ class Machine:
     async def _run_live_system(self, settings: Mapping[str, str]) -> Image | None:
         """Returns the ISO of the installer that follows."""
         self._enter(Phase.LIVE_SYSTEM, "boots the live system")
+        if self.faults.no_live_driver:
+            self._say(f"got no address from DHCP on the card {self.mac}")
+            return None
         system = LiveSystem(
             settings=settings,
             hardware=self._hardware(),

@@ -12,6 +12,18 @@ restart() {
     exit 1
 }
 
+# Like `restart`, also if the network was selected for this boot only: UEFI is told to use the same entry again.
+boot_again() {
+    variables=/sys/firmware/efi/efivars global=8be4df61-93ca-11d2-aa0d-00e098032b8c
+    modprobe -q efivarfs
+    if mount -t efivarfs efivarfs $variables 2>/dev/null && [ -e $variables/BootCurrent-$global ]; then
+        # The kernel needs the attributes and the value in one write.
+        { printf '\7\0\0\0'; dd if=$variables/BootCurrent-$global | tail -c 2; } >/tmp/boot-next 2>/dev/null
+        dd if=/tmp/boot-next of=$variables/BootNext-$global conv=notrunc 2>/dev/null
+    fi
+    restart "$*"
+}
+
 # Send a report: progress or failed, and a text. Debian's busybox crashes with `wget -T`, so `timeout` limits it.
 report() {
     say "$2"

@@ -5,5 +5,5 @@ export PATH=/bin
 
 say "starting"
 load_drivers
-connect || restart "got no address from DHCP on the card $mac"
+connect || boot_again "got no address from DHCP on the card $mac"
 . "/tasks/$task.sh"

@@ -74,12 +74,16 @@ echo "provd: failed to load the installer for {hostname}; the disks were not cha
 LIVE = """\
 # provd: {hostname} boots the live system
 set fetched=y
-echo "provd: loading the live system for {hostname}"
-if linux {base}/vmlinuz {arguments}; then
-    if initrd {base}/live.img; then
-        boot
+for wait in 5 10 15 20 25; do
+    echo "provd: loading the live system for {hostname}"
+    if linux {base}/vmlinuz {arguments}; then
+        if initrd {base}/live.img; then
+            boot
+        fi
     fi
-fi
+    echo "provd: failed to load the live system, retrying in $wait seconds"
+    sleep $wait
+done
 echo "provd: failed to load the live system for {hostname}; the disks were not changed"
 """
 

@@ -77,14 +77,14 @@ sleep 5
 exit 1
 """
 
-INSTALLER = """\
+LOAD_WITH_RETRIES = """\
 #!ipxe
-# provd: install Proxmox VE on {hostname}
+# provd: {purpose}
 set base {base_url}
 set wait:int32 0
 :retry
 imgfree
-echo provd: loading the Proxmox VE installer for {hostname} from ${{base}}
+echo provd: loading the {title} for {hostname} from ${{base}}
 {load}\
 boot || goto failed
 :failed
@@ -92,13 +92,13 @@ inc wait 5
 iseq ${{wait}} 30 || goto again
 imgfree
 echo
-echo provd: failed to load the installer for {hostname} from ${{base}}
+echo provd: failed to load the {name} for {hostname} from ${{base}}
 echo provd: the disks were not changed; see the errors above
 echo provd: booting from the local disk in 30 seconds
 sleep 30
 {boot_disk}\
 :again
-echo provd: failed to load the installer, retrying in ${{wait}} seconds
+echo provd: failed to load the {name}, retrying in ${{wait}} seconds
 sleep ${{wait}}
 goto retry
 """
@@ -109,7 +109,7 @@ TOOL = """\
 set base {base_url}
 imgfree
 echo provd: {hostname} boots {program} once
-kernel ${{base}}/{kernel} {arguments} || goto failed
+kernel ${{base}}/program {arguments} || goto failed
 {load}\
 boot || goto failed
 goto local
@@ -202,7 +202,15 @@ def installer_script(
     """
     base, name = _checked(base_url), parse_hostname(hostname)
     load = _LOAD[form].format(arguments=" ".join([KERNEL_ARGUMENTS, *arguments]))
-    return INSTALLER.format(hostname=name, base_url=base, load=load, boot_disk=_boot_disk(local_boot))
+    return LOAD_WITH_RETRIES.format(
+        purpose=f"install Proxmox VE on {name}",
+        title="Proxmox VE installer",
+        name="installer",
+        hostname=name,
+        base_url=base,
+        load=load,
+        boot_disk=_boot_disk(local_boot),
+    )
 
 
 def tool_script(
@@ -224,7 +232,6 @@ def tool_script(
         hostname=parse_hostname(hostname),
         base_url=_checked(base_url),
         program=parse_name(program),
-        kernel="program",
         arguments=(initrd[0] + parse_arguments(arguments)).strip(),
         load=initrd[1],
         boot_disk=_boot_disk(local_boot),
@@ -234,14 +241,15 @@ def tool_script(
 def live_script(
     *, hostname: str, base_url: str, arguments: Sequence[str] = (), local_boot: LocalBoot = LocalBoot.EXIT
 ) -> str:
-    """Start the live system. Raises `Invalid` for values that are unsafe in an iPXE script."""
-    return TOOL.format(
-        hostname=parse_hostname(hostname),
+    """Start the live system, with retries. Raises `Invalid` for values that are unsafe in an iPXE script."""
+    name = parse_hostname(hostname)
+    return LOAD_WITH_RETRIES.format(
+        purpose=f"{name} boots the live system",
+        title="live system",
+        name="live system",
+        hostname=name,
         base_url=_checked(base_url),
-        program="the live system",
-        kernel="vmlinuz",
-        arguments=" ".join(["initrd=live.img quiet", *arguments]),
-        load="initrd ${base}/live.img || goto failed\n",
+        load=_LOAD[Form.LIVE].format(arguments=" ".join(["quiet", *arguments])),
         boot_disk=_boot_disk(local_boot),
     )
 

@@ -10,10 +10,11 @@ from attrs import frozen
 
 from provd.config.provisioning import Config, Unknown
 from provd.config.server_types import ServerTypes
-from provd.domain.activity import Event, NewActivity
+from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import Invalid, MachineRefused
 from provd.domain.hosts import Host, LocalBoot, Mac
-from provd.domain.lifecycle import Boots, Fact, State, advance
+from provd.domain.installation.boot_mode import BootMode
+from provd.domain.lifecycle import Boots, Fact, advance
 from provd.domain.machines.machine_contacts import Contact, Hop
 from provd.domain.operations import Operation
 from provd.domain.text.untrusted_json import one_line
@@ -109,7 +110,7 @@ class BootScripts:
         return grub.installer_script(
             hostname=known.hostname,
             base_url=offer.base_url,
-            live=self._grub_starts_live(offer.operation, first=known.state is State.PXE_READY),
+            live=self._starts_live(offer.operation),
             arguments=arguments,
         )
 
@@ -128,13 +129,33 @@ class BootScripts:
     def _form(self, operation: Operation, version: IpxeVersion | None) -> scripts.Form:
         if self._config.proxmox.installer_url:
             return scripts.Form.SEPARATE  # other web servers have only the three files of Proxmox's tool
-        return scripts.Form.LIVE if operation.test_minutes else scripts.form_for(version)
+        return scripts.Form.LIVE if self._starts_live(operation) else scripts.form_for(version)
 
-    def _grub_starts_live(self, operation: Operation, *, first: bool) -> bool:
-        """To download the ISO only at the first boot: if that fails, GRUB does it itself at the next one."""
+    def _starts_live(self, operation: Operation) -> bool:
+        """After a live system that got stuck, the boot loader downloads the ISO itself.
+
+        If that fails too, the live system gets another turn. A hardware test is never skipped.
+        """
         if self._config.proxmox.installer_url:
             return False
-        return bool(operation.test_minutes) or (first and self._installer_access.has_live_system(operation))
+        if operation.test_minutes:
+            return True
+        if operation.id in self._installer_access.stuck_live_systems:
+            self._note_direct_boot(operation)
+            return False
+        return self._installer_access.boot_mode_of(operation) is BootMode.LIVE
+
+    def _note_direct_boot(self, operation: Operation) -> None:
+        if self._scripts.allows((operation.host_id, "direct boot")):
+            self._fleet.note_soon(
+                NewActivity(
+                    event=Event.BOOT_DIRECT,
+                    message="the live system did not download the installer, so this boot starts the "
+                    "installer directly. The live system may have no driver for the network card",
+                    level=Level.WARNING,
+                    host_id=operation.host_id,
+                )
+            )
 
     def _live_script_fetched(self, host: Host, address: str) -> None:
         if self._scripts.allows((host.id, "live system")):

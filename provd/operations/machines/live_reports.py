@@ -24,6 +24,8 @@ LONGEST_REPORT = 400
 class Report(StrEnum):
     PROGRESS = "progress"
     PASSED = "passed"
+    GAVE_UP = "gave-up"
+    """The next boot starts the installer directly."""
     FAILED = "failed"
     """Ends the operation."""
 
@@ -49,6 +51,10 @@ class LiveReports:
             raise MachineRefused(f"{active.host.hostname} is {active.host.state}")
         if sender := self.wipe_reports.identity.foreign_sender(active.host, (), address):
             raise MachineRefused(f"{sender} is no network card of {active.host.hostname}")
+        if kind == Report.GAVE_UP:
+            self.installer_access.stuck_live_systems.add(active.operation.id)
+        else:
+            self.installer_access.stuck_live_systems.discard(active.operation.id)
         text = one_line(body.decode(errors="replace"), LONGEST_REPORT)
         self.heard(Contact(mac=active.host.mac, hop=Hop.LIVE_SYSTEM, message=text))
         if kind == Report.FAILED:

@@ -46,7 +46,7 @@ class Content:
     @property
     def headers(self) -> list[tuple[str, str]]:
         # Bytes from files are the same for all operations. Generated ones can have the operation's token.
-        shared = all(isinstance(part, Extent) for part in self.parts())
+        shared = not self.served.file.private and all(isinstance(part, Extent) for part in self.parts())
         return [
             ("ETag", self.served.file.etag),
             ("Cache-Control", SHARED if shared else PRIVATE),

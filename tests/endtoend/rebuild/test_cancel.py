@@ -60,6 +60,7 @@ async def script_of(world: World, host: Json) -> str:
 
 async def test_cancel_withdraws_the_answer_file(world: World) -> None:
     """A machine that already has its boot script is not erased."""
+    world.use_installer_url()
     await world.start()
     machine = world.machine()
     host = await world.register(machine)

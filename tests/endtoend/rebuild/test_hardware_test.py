@@ -1,31 +1,12 @@
 """Rebuilds that test the hardware first, with machines that boot the live system."""
 
-from collections.abc import AsyncIterator
-from pathlib import Path
-
-import pytest
-
-from endtoend.live_image import import_live_image
-from endtoend.world import Json, World, open_world
+from endtoend.world import World
 from provd.domain.activity import Event
-
-
-@pytest.fixture
-async def world(tmp_path: Path) -> AsyncIterator[World]:
-    """With an image that can start the live system."""
-
-    def use_own_images(document: Json) -> None:
-        document["proxmox"]["installer_url"] = ""
-
-    async with open_world(tmp_path / "lab") as world:
-        world.configure(use_own_images)
-        await world.start()
-        await import_live_image(world)
-        yield world
 
 
 async def test_only_a_good_machine_is_installed(world: World) -> None:
     """A defective one is not erased."""
+    await world.start()
     machine = world.machine()
     machine.faults.defective_memory = True
     host = await world.register(machine, options={"cluster": "none"})

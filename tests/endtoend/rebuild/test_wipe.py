@@ -11,7 +11,6 @@ from deploy.lab.machine.data_disks import Kind, read_data, write_data
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Phase
 from endtoend.command import provd
-from endtoend.live_image import import_live_image
 from endtoend.world import Json, World, open_world
 from provd.domain.activity import Event
 
@@ -21,13 +20,8 @@ STANDALONE = {"cluster": "none"}
 @pytest.fixture
 async def world(tmp_path: Path) -> AsyncIterator[World]:
     async with open_world(tmp_path / "lab") as world:
-        await start(world)
+        await world.start()
         yield world
-
-
-async def start(world: World) -> None:
-    await world.start()
-    await import_live_image(world)
 
 
 async def wipe(world: World, host: Json, **body: object) -> Json:
@@ -142,7 +136,7 @@ async def test_another_machine_with_the_same_address_is_not_erased(world: World)
 async def test_a_cluster_member_is_erased_only_after_it_has_left(tmp_path: Path) -> None:
     """As the last step of its removal."""
     async with open_world(tmp_path / "lab", members=2, trusted=True) as world:
-        await start(world)
+        await world.start()
         machine = world.member_machine(3)
         host = await world.register_member(machine)
         await world.power_on_member(machine)

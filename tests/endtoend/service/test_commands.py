@@ -17,6 +17,7 @@ import trio
 from deploy.lab.homelab import free_port
 from endtoend.command import Ended, provd, provd_as
 from endtoend.forked import start_provd
+from endtoend.live_image import IMAGE
 from endtoend.world import World
 from images.iso_maker import make_iso
 from provd.domain.lifecycle import State
@@ -160,6 +161,7 @@ async def test_images_are_uploaded(world: World) -> None:
     """provd itself cannot read the file of the user."""
     await world.start()
     run = partial(provd, config=world.lab.configuration)
+    assert (await run("image", "remove", IMAGE, "--yes")).status == 0
     iso = make_iso(world.lab.directory / "a.iso")
     digest = sha256(iso.read_bytes()).hexdigest()
     wrong = await run("image", "import", str(iso), "--sha256", "0" * 64)

@@ -832,21 +832,6 @@ async def test_a_restart_does_not_extend_the_offer(tmp_path: Path) -> None:
         assert parts.deadlines.due(host) <= host.armed_until
 
 
-async def test_grub_gets_the_live_system_once(world: Parts) -> None:
-    """It downloads the ISO faster. If it fails, GRUB does it at the next boot."""
-    await import_image(world)
-    directory = world.image_jobs.library.files.of("pve-9.2-1")
-    directory.mkdir(parents=True)
-    (directory / DRIVERS).write_bytes(b"drivers")
-    await start_rebuild(world, booted=False)
-    scripts = [await world.boot_scripts.grub_script(str(MAC), "192.0.2.9") for _ in range(2)]
-    assert ["live.img" in script for script in scripts] == [
-        bool(world.installer_access.live_system.archive),
-        False,
-    ]
-    assert "proxmox.iso" in scripts[1]
-
-
 async def test_the_live_system_can_end_the_operation(world: Parts, monkeypatch: pytest.MonkeyPatch) -> None:
     """Only on the host's machine and with its token. Afterwards the installer is no longer offered."""
     await import_image(world)

@@ -10,15 +10,23 @@ checksum() {
     } 2>/dev/null | sha256sum | cut -d ' ' -f 1
 }
 
-for pause in 5 10 15 20 25; do
+damaged=0
+for delay in 5 10 15 20 25; do
     say "downloading the installer"
     if timeout 3600 wget -q -O /proxmox.iso "$iso" && [ "$(stat -c %s /proxmox.iso)" = "$size" ]; then
         say "checking the installer"
         [ "$(checksum)" != "$sha256" ] || { disconnect; say "starting the installer"; exit 0; }
+        damaged=$((damaged + 1))
         report progress "the downloaded installer is damaged: the cause can be defective memory"
     fi
     rm -f /proxmox.iso
-    say "cannot download the installer, retrying in $pause seconds"
-    sleep "$pause"
+    say "cannot download the installer, retrying in $delay seconds"
+    sleep "$delay"
 done
-restart "cannot download the installer"
+# A boot loader would not notice the damage.
+if [ $damaged != 0 ]; then
+    report failed "the downloaded installer is damaged. Verify the image in provd, and test the machine's memory"
+    restart "the installer is damaged"
+fi
+report gave-up "the live system cannot download the installer"
+boot_again "cannot download the installer"
