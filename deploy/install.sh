@@ -7,8 +7,8 @@
 #   deploy/install.sh --remove      remove provd, but not its configuration, database and images
 #   deploy/install.sh --purge       remove provd and all its data
 #
-#   --root DIR    install into DIR, for packaging and tests: creates no user and does not call systemctl
-#   --no-deps     do not install the Python libraries, for tests without a network
+#   --root DIR    install into DIR, for packaging and tests: creates no user, and calls neither apt nor systemctl
+#   --no-deps     install neither Python libraries nor Debian packages, for tests without a network
 #
 # provd is copied, not built as a wheel, which would need a build backend that is not in the lock file.
 # /opt/provd/N has version N: venv with the locked libraries, lib with provd, and its systemd unit. /opt/provd/current
@@ -91,6 +91,8 @@ esac
 "$python" -I -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null ||
     die "$python is missing or older than 3.11. Set PYTHON to another one"
 "$python" -I -c 'import venv, ensurepip' 2>/dev/null || die "the Python module venv is missing. Run: apt install python3-venv"
+missing=
+if [ $deps = yes ] && [ -z "$root" ]; then install_packages "$here/deploy/debian/packages"; fi
 
 # --- the libraries ----------------------------------------------------------------------------------
 
@@ -158,3 +160,5 @@ for old in "$home"/*; do # Keep this version and the previous one. Version 0.1 h
     case ${old##*/} in current | "$current" | $((current + 1))) ;; *) rm -rf "$old" ;; esac
 done
 if [ $fresh = yes ]; then next_steps; else say "provd is up to date"; fi
+[ -z "$missing" ] || say "warning: provd needs packages that could not be installed." \
+    "Run apt install $missing, then restart provd" >&2

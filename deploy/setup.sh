@@ -1,4 +1,4 @@
-# Sourced by deploy/install.sh and by the scripts of the Debian package: provd's user, its configuration, next steps.
+# Sourced by deploy/install.sh and by the scripts of the Debian package: provd's user, configuration and programs.
 
 # Create the user provd and the state directory, so that commands work before the first start of the service.
 create_user() {
@@ -30,10 +30,26 @@ next_steps() {
 provd is installed. Next steps:
   1. Edit /etc/provd/provisioning.yaml and /etc/provd/server-types.yaml
   2. provd check-config
-  3. apt install ipxe              not needed with your own iPXE builds (pxe.loader_dir)
-  4. systemctl enable --now provd
-  5. provd image import FILE.iso
-  6. provd doctor
-  7. journalctl -u provd           the first start prints a sign-in link
+  3. systemctl enable --now provd
+  4. provd image import FILE.iso
+  5. provd doctor
+  6. journalctl -u provd           the first start prints a sign-in link
 END
+}
+
+# missing_packages LIST : the Debian packages of this file that are not installed, on one line.
+missing_packages() {
+    for package in $(grep -o '^[^# ]\+' "$1"); do
+        [ "$(dpkg-query --show --showformat '${db:Status-Status}' "$package" 2>/dev/null)" = installed ] || echo "$package"
+    done | paste -s -d ' '
+}
+
+# install_packages LIST : install those that are missing. Sets `missing` to the ones that apt could not install.
+install_packages() {
+    missing=$(missing_packages "$1")
+    [ -n "$missing" ] || return 0
+    echo "Installing with apt: $missing"
+    apt-get update -qq || true  # It fails for Proxmox's enterprise repository without a subscription.
+    DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null || true
+    missing=$(missing_packages "$1")
 }

@@ -49,6 +49,7 @@ jobs:
     needs: test
     runs-on: ubuntu-latest
     permissions:
+      contents: read
       packages: write
     steps:
       - uses: actions/checkout@v6
@@ -56,7 +57,8 @@ jobs:
       - name: Publish the image
         if: startsWith(github.ref, 'refs/tags/v')
         env:
-          TOKEN: ${{ github.token }}
+          # On Gitea, the token of a workflow cannot write packages.
+          TOKEN: ${{ secrets.REGISTRY_TOKEN || github.token }}
         run: |
           registry=${GITHUB_SERVER_URL#https://}
           [ "$registry" != github.com ] || registry=ghcr.io

@@ -18,9 +18,13 @@ FROM debian:13-slim
 RUN groupadd --gid 10000 provd \
     && useradd --system --uid 10000 --gid 10000 --home-dir /var/lib/provd --shell /usr/sbin/nologin provd
 COPY --from=package /package /package
+# Nothing can be installed later, so the image has the fence agents of power strips. Some of them use telnet.
+ARG FENCE_AGENTS="fence-agents-apc fence-agents-apc-snmp fence-agents-cdu fence-agents-cyberpower-ssh \
+    fence-agents-eaton-snmp fence-agents-eaton-ssh fence-agents-emerson fence-agents-eps fence-agents-ipdu \
+    fence-agents-lindy-pdu fence-agents-netio fence-agents-raritan fence-agents-raritan-px3 fence-agents-wti telnet"
 # Docker gives capabilities to root only. So Python has the one for UDP ports 67 and 69 in its file.
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends /package/*.deb ca-certificates curl ipxe libcap2-bin openssh-client \
+    && apt-get install --yes --no-install-recommends /package/*.deb curl libcap2-bin $FENCE_AGENTS \
     && setcap cap_net_bind_service=ep "$(readlink -f /usr/bin/python3)" \
     && rm -rf /package /var/lib/apt/lists/*
 USER provd

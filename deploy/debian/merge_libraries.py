@@ -27,7 +27,9 @@ def merge(home: Path, versions: Sequence[Path]) -> None:
             else:
                 shutil.copy(copy, target)
     for version in versions:
-        (site_packages(home, version.name) / "provd.pth").write_text("../../../libraries\n../../..\n")
+        site = site_packages(home, version.name)
+        site.mkdir(parents=True, exist_ok=True)
+        (site / "provd.pth").write_text("../../../libraries\n../../..\n")
     (home / "pyvenv.cfg").write_text("home = /usr/bin\ninclude-system-site-packages = false\n")
     (home / "bin").mkdir()
     (home / "bin/python3").symlink_to("../../../bin/python3")

@@ -1,0 +1,131 @@
+"""Each way of installing brings what provd needs. Scripts stand in for apt and the programs of Proxmox VE."""
+
+import ast
+import os
+import re
+import subprocess
+import sys
+import tomllib
+from importlib.metadata import packages_distributions
+from pathlib import Path
+
+import pytest
+import yaml
+from packaging.requirements import Requirement
+from packaging.utils import canonicalize_name
+
+from provd.live_system.system import BUSYBOX, TOOLS
+
+CHECKOUT = Path(__file__).parents[1]
+LIST = CHECKOUT / "deploy/debian/packages"
+PACKAGES = dict(re.findall(r"^([^#\s]+) +(\w+)", LIST.read_text(), re.MULTILINE))
+"""The program of each Debian package."""
+
+
+def run(directory, *command, programs=(), **environ):
+    """`programs`: shell scripts by name, which come first in the PATH."""
+    (directory / "bin").mkdir(exist_ok=True)
+    for name, script in dict(programs).items():
+        (directory / "bin" / name).write_text(f"#!/bin/sh\n{script}\n")
+        (directory / "bin" / name).chmod(0o755)
+    environ = {**os.environ, **environ, "PATH": f"{directory}/bin:{os.environ['PATH']}"}
+    return subprocess.run(
+        command, cwd=directory, env=environ, stdin=subprocess.DEVNULL, capture_output=True, text=True
+    )
+
+
+def imported_modules():
+    for source in (CHECKOUT / "provd").rglob("*.py"):
+        for node in ast.walk(ast.parse(source.read_bytes())):
+            if isinstance(node, ast.Import):
+                yield from (alias.name for alias in node.names)
+            elif isinstance(node, ast.ImportFrom) and not node.level:
+                yield node.module
+
+
+def test_all_imported_packages_are_declared():
+    project = tomllib.loads((CHECKOUT / "pyproject.toml").read_text())["project"]
+    declared = {canonicalize_name(Requirement(line).name) for line in project["dependencies"]}
+    modules = {name.partition(".")[0] for name in imported_modules()}
+    modules -= {*sys.stdlib_module_names, "provd", "_typeshed"}
+    providers = packages_distributions()
+    assert "trio" in modules
+    assert {name for name in modules if declared.isdisjoint(map(canonicalize_name, providers[name]))} == set()
+
+
+def test_all_programs_have_their_debian_package():
+    assert {BUSYBOX, *TOOLS, "blkid", "ipmitool"} <= set(PACKAGES.values())
+
+
+@pytest.mark.parametrize(("apt", "left"), [('touch -- "$@"', ""), ("exit 100", "hdparm nvme-cli")])
+def test_the_script_installs_missing_packages_or_names_them(tmp_path, apt, left):
+    for package in PACKAGES.keys() - {"hdparm", "nvme-cli"}:
+        (tmp_path / package).touch()
+    programs = {"dpkg-query": '[ -e "$4" ] && echo installed', "apt-get": apt}
+    script = f'. {CHECKOUT}/deploy/setup.sh; install_packages {LIST}; echo "$missing"'
+    done = run(tmp_path, "sh", "-euc", script, programs=programs)
+    assert done.stdout.splitlines() == ["Installing with apt: hdparm nvme-cli", left]
+
+
+def test_a_tagged_commit_becomes_a_release_that_depends_on_the_programs(tmp_path):
+    """With a tag that is not annotated, and for one version of Python. provd and its libraries are empty."""
+    script = f"""
+        cp -R {CHECKOUT}/deploy {CHECKOUT}/systemd .
+        mkdir provd static
+        echo '__version__ = "1.2.3"' >provd/__init__.py
+        touch provd/__main__.py
+        git init --quiet
+        git -c user.name=test -c user.email=test@localhost commit --quiet --allow-empty --message release
+        git tag v1.2.3
+        dpkg-deb --field "$(deploy/debian/build)" Version Depends
+    """
+    uv = 'mkdir -p "$5/scapy/contrib" "$5/pygments/lexers"'
+    environ = {"PYTHONS": "3.11", "PYTHON": sys.executable, "GIT_CONFIG_GLOBAL": os.devnull}
+    done = run(tmp_path, "sh", "-euc", script, programs={"uv": uv}, **environ)
+    assert done.returncode == 0, done.stderr
+    fields = yaml.safe_load(done.stdout)
+    assert fields["Version"] == "1.2.3"
+    assert PACKAGES.keys() <= set(fields["Depends"].split(", "))
+
+
+def create_container(directory, node, package):
+    """On a node of the architecture `node`. apt fails in the new container."""
+    (directory / "provd.deb").touch()
+    templates = ("13.1-2_amd64", "13.6-1_amd64", "13.6-1_arm64")
+    programs = {
+        "dpkg": f"echo {node}",
+        "dpkg-deb": f"echo {package}",
+        "pvesh": """echo '[{"storage": "local", "shared": 0, "avail": 1, "active": 1}]'""",
+        "pveam": f"printf 'system debian-13-standard_%s.tar.zst\\n' {' '.join(templates)}",
+        "pct": """case $* in
+            create*) echo "$3" >template ;;
+            *"address show"*) echo 2: eth0 inet 192.0.2.1/24 ;;
+            *apt-get*) exit 100 ;;
+        esac""",
+    }
+    script = CHECKOUT / "deploy/proxmox-container"
+    return run(directory, script, "--id", "100", "provd.deb", programs=programs)
+
+
+@pytest.mark.parametrize("architecture", ["amd64", "arm64"])
+def test_the_container_gets_the_newest_template_for_the_node(tmp_path, architecture):
+    create_container(tmp_path, architecture, architecture)
+    assert (tmp_path / "template").read_text().endswith(f"_13.6-1_{architecture}.tar.zst\n")
+
+
+def test_no_container_is_created_for_the_package_of_another_architecture(tmp_path):
+    assert "needs the package for amd64" in create_container(tmp_path, "amd64", "arm64").stderr
+    assert not (tmp_path / "template").exists()
+
+
+def test_a_failure_says_how_to_remove_the_container(tmp_path):
+    done = create_container(tmp_path, "amd64", "amd64")
+    assert (done.returncode, done.stderr.count("pct destroy 100")) == (100, 1)
+
+
+def test_the_workflow_may_read_the_repository_and_publish_the_image():
+    """The permissions of a job replace those of the workflow."""
+    workflow = yaml.safe_load((CHECKOUT / ".github/workflows/provd.yaml").read_text())
+    for job in workflow["jobs"].values():
+        assert job.get("permissions", workflow["permissions"]).get("contents") in ("read", "write")
+    assert "secrets.REGISTRY_TOKEN" in workflow["jobs"]["image"]["steps"][-1]["env"]["TOKEN"]
