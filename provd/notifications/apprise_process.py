@@ -6,12 +6,18 @@ The message comes from standard input, because other users can read the argument
 
 import json
 import logging
+import os
+import ssl
 import sys
 
 from apprise import Apprise, LogCapture
 
 
 def main() -> None:
+    # apprise uses requests, which would trust its own list of authorities instead of the system's.
+    system = ssl.get_default_verify_paths()
+    if authorities := system.cafile or system.capath:
+        os.environ.setdefault("REQUESTS_CA_BUNDLE", authorities)
     message = json.load(sys.stdin)
     services = Apprise()
     with LogCapture(level=logging.WARNING, fmt="%(message)s") as log:  # type: ignore[no-untyped-call]

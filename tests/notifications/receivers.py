@@ -2,6 +2,7 @@
 
 import json
 import queue
+import ssl
 from collections.abc import Iterator
 from contextlib import contextmanager
 from email import message_from_bytes, policy
@@ -37,6 +38,7 @@ class WebServer:
 
     port: int = 0
     status: int = 200
+    tls: ssl.SSLContext | None = None
     requests: queue.Queue[Request] = field(factory=queue.Queue)
 
     async def received(self) -> Request:
@@ -61,6 +63,8 @@ class WebServer:
 
         with ThreadingHTTPServer(("127.0.0.1", self.port), Handler) as server:
             self.port = server.server_port
+            if self.tls is not None:
+                server.socket = self.tls.wrap_socket(server.socket, server_side=True)
             thread = Thread(target=server.serve_forever, kwargs={"poll_interval": 0.05})
             thread.start()
             try:
