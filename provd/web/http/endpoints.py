@@ -191,7 +191,8 @@ def _parse(signature: Signature, path: Mapping[str, object]) -> Iterator[tuple[s
             raise Invalid(f"{name[:64]!r} is not a query parameter of this URL; {hint}", name[:64])
     for name, argument in signature.arguments.items():
         sent = _sent(argument, path)
-        if sent is not None:
+        # Generated clients send the default, also if it is the empty text.
+        if sent not in (None, argument.default):
             try:
                 yield name, input_parser.parse(argument.kind, sent, TEXTS)
             except InputErrors as exc:

@@ -27,7 +27,7 @@ from provd.domain.text.secrets import Secret
 from provd.web.http.endpoints import REQUIRED, STATUS, Argument, Media, Signature, routes_of
 from provd.web.http.idempotency import HEADER, LONGEST_KEY
 from provd.web.http.request_bodies import OPTION_TYPES
-from provd.web.http.request_security import SAFE_METHODS, Body, Plane, RouteClass
+from provd.web.http.request_security import BYTES, SAFE_METHODS, Body, Plane, RouteClass
 
 Schema = dict[str, Any]
 
@@ -139,7 +139,7 @@ def operation(rule: Rule, method: str, route: RouteClass, signature: Signature, 
     if method == "POST" and route.plane is Plane.OPERATOR:
         found["parameters"].append(IDEMPOTENCY_KEY)
     if signature.body is bytes:
-        found["requestBody"] = {"required": True, "content": {Body.CHUNK: {}}}
+        found["requestBody"] = {"required": True, "content": raw_content(Body.CHUNK.names)}
     elif signature.body is not None:
         required = any(one.default is attrs.NOTHING for one in attrs.fields(signature.body))
         content = {Body.JSON: {"schema": schemas.of(signature.body)}}
@@ -178,7 +178,8 @@ def responses(returns: Any, schemas: "Schemas") -> Schema:
         status = STATUS.get(get_origin(kind) or kind, 200)
         media = [note.type for note in get_args(kind)[1:] if isinstance(note, Media)]
         if media:
-            found["200"] = {"description": "OK", "content": {one: {} for one in media}}
+            media += [] if is_text(media) else [BYTES]
+            found["200"] = {"description": "OK", "content": raw_content(media)}
         elif kind is NoneType:
             found["204"] = {"description": "Done."}
         elif kind is not Response:
@@ -186,6 +187,16 @@ def responses(returns: Any, schemas: "Schemas") -> Schema:
             content = {"application/json": {"schema": schemas.of(view)}}
             found[str(status)] = {"description": DESCRIPTIONS[status], "content": content}
     return found | {"default": {"$ref": "#/components/responses/Problem"}}
+
+
+def raw_content(media: Sequence[str]) -> Schema:
+    """Of a body that is not JSON. Generators of clients skip a body without a schema."""
+    schema = {"type": "string"} if is_text(media) else {"type": "string", "format": "binary"}
+    return {one: {"schema": schema} for one in media}
+
+
+def is_text(media: Sequence[str]) -> bool:
+    return media[0].startswith("text/")
 
 
 DESCRIPTIONS = {

@@ -75,6 +75,10 @@ class Plane(StrEnum):
     """The sign-in page and its static files."""
 
 
+BYTES = "application/octet-stream"
+"""The only media type for binary data that all generated clients know."""
+
+
 class Body(StrEnum):
     """The accepted media types of a body. Handlers must still validate it."""
 
@@ -82,6 +86,10 @@ class Body(StrEnum):
     JSON = "application/json"
     FORM = "application/x-www-form-urlencoded"
     CHUNK = "application/offset+octet-stream"
+
+    @property
+    def names(self) -> tuple[str, ...]:
+        return (self, BYTES) if self is Body.CHUNK else (self,)
 
 
 @frozen
@@ -385,7 +393,7 @@ async def read_body(route: RouteClass) -> Response | None:
     body = await request.get_data(cache=True, as_text=False, parse_form_data=False)
     if len(body) > route.largest_body:
         return too_large(route)
-    if body and route.body and request.mimetype != route.body:
+    if body and route.body and request.mimetype not in route.body.names:
         return refusal(415, f"the body must be {route.body}")
     return None
 

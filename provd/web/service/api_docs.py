@@ -80,8 +80,8 @@ def curl(url: str, method: str, operation: Schema, schemas: Mapping[str, Schema]
             words += ["-H", f"{parameter['name']}: {value}"]
     body = operation.get("requestBody", {"required": False})
     if body["required"]:
-        [(media, content)] = body["content"].items()
-        if "schema" in content:
+        media, content = next(iter(body["content"].items()))
+        if media == "application/json":
             words += ["--json", json.dumps(example(content["schema"], schemas), ensure_ascii=False)]
         else:
             words += ["-H", f"Content-Type: {media}", "--data-binary", "@FILE"]
