@@ -12,7 +12,14 @@ from attrs import frozen
 from provd.domain.activity import Event, Level
 from provd.domain.errors import NotFound
 from provd.domain.hosts import Host, HostId
-from provd.domain.machines.power import NotSupported, PowerAction, PowerDriver, PowerFailed, PowerState
+from provd.domain.machines.power import (
+    BootDeviceLocked,
+    NotSupported,
+    PowerAction,
+    PowerDriver,
+    PowerFailed,
+    PowerState,
+)
 from provd.domain.text.wording import duration
 from provd.netboot.power.control import BY_HAND, PowerControl
 from provd.progress.boot_trail import BootTrail
@@ -23,6 +30,8 @@ CONTACT_SECONDS = 5 * 60.0
 """The firmware of a server can take minutes until it boots."""
 HANG_SECONDS = 3 * 60.0
 """How long to wait after a missing step: firmware and iPXE first try again by themselves."""
+UNLOCK_SECONDS = (0.0, 3.0, 7.0)
+"""The pauses before the attempts to set the boot device of a machine that was just switched off."""
 
 
 @frozen(eq=False)
@@ -51,10 +60,12 @@ class NetworkStart:
         for driver in drivers:
             is_last = driver is drivers[-1]
             try:
-                action = await self._choose(host, driver)
+                state = await self.power.state(host, driver)
+                is_locked = await self._prepare_network_boot(host, driver)
                 if self.trail.has_contacted(host.mac, began):
                     return  # somebody was faster: a reset now could hit the installer
-                await self.power.perform(host, driver, action)
+                action = PowerAction.RESET if state is PowerState.ON else PowerAction.ON
+                await self._send(host, driver, action, is_locked=is_locked)
             except PowerFailed as exc:
                 advice = f". Action needed: {BY_HAND}" if is_last else ""
                 await self.power.note(host, f"{exc}{advice}", Level.WARNING)
@@ -62,7 +73,10 @@ class NetworkStart:
             advice = f". If it does not boot from the network, {BY_HAND}" if is_last else ""
             await self.power.note(host, f"{action.label} sent through {driver.name}{advice}")
             with trio.move_on_after(CONTACT_SECONDS):
-                await self.trail.wait_contact(host.mac, began)
+                async with trio.open_nursery() as nursery:
+                    nursery.start_soon(self._warn_unless_confirmed, host, driver, action)
+                    await self.trail.wait_contact(host.mac, began)
+                    nursery.cancel_scope.cancel()
                 return
             silence = (
                 f"the machine sent nothing within {duration(CONTACT_SECONDS)} after {driver.name} started it"
@@ -70,20 +84,42 @@ class NetworkStart:
             await self.power.note(host, silence, Level.WARNING)
         await self._reset_once(host)
 
-    async def _choose(self, host: Host, driver: PowerDriver) -> PowerAction:
-        """Prepare a network boot, and return what starts the machine: it may be on already."""
-        state = await self.power.state(host, driver)
-        await self._prepare_network_boot(host, driver)
-        return PowerAction.RESET if state is PowerState.ON else PowerAction.ON
+    async def _warn_unless_confirmed(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
+        """The machine keeps its time to boot, because the state that a driver reports can be wrong."""
+        try:
+            await self.power.confirm(host, driver, action)
+        except PowerFailed as exc:
+            await self.power.note(host, str(exc), Level.WARNING)
 
-    async def _prepare_network_boot(self, host: Host, driver: PowerDriver) -> None:
-        """A failure is only logged: the firmware may try the network first anyway."""
+    async def _prepare_network_boot(self, host: Host, driver: PowerDriver) -> bool:
+        """Returns whether the boot device is locked.
+
+        Other failures are only logged: the firmware may try the network first anyway.
+        """
         try:
             await self.power.perform(host, driver, PowerAction.NETWORK_BOOT)
         except NotSupported:
             pass
+        except BootDeviceLocked:
+            return True
         except PowerFailed as exc:
             await self.power.note(host, f"{PowerAction.NETWORK_BOOT.label}: {exc}", Level.WARNING)
+        return False
+
+    async def _send(self, host: Host, driver: PowerDriver, action: PowerAction, *, is_locked: bool) -> None:
+        """Start the machine. A locked boot device is set while the machine is off."""
+        if not is_locked:
+            await self.power.send(host, driver, action)
+            return
+        if action is PowerAction.RESET:
+            await self.power.perform(host, driver, PowerAction.OFF)
+        for pause in UNLOCK_SECONDS:
+            await trio.sleep(pause)
+            if not await self._prepare_network_boot(host, driver):
+                break
+        else:
+            await self.power.note(host, f"{driver.name} keeps refusing the network boot", Level.WARNING)
+        await self.power.send(host, driver, PowerAction.ON)
 
     # --- machines that hang ---
 
@@ -129,8 +165,8 @@ class NetworkStart:
             try:
                 if await self.power.state(host, driver) is PowerState.OFF:
                     continue
-                await self._prepare_network_boot(host, driver)
-                await self.power.perform(host, driver, PowerAction.RESET)
+                is_locked = await self._prepare_network_boot(host, driver)
+                await self._send(host, driver, PowerAction.RESET, is_locked=is_locked)
             except PowerFailed:
                 continue  # it was tried before, and the log says why it failed
             message = f"the machine stopped while booting, and was reset once through {driver.name}"

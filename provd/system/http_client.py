@@ -13,6 +13,7 @@ from collections.abc import Iterator
 from typing import cast
 
 from httpx import (
+    URL,
     AsyncClient,
     AsyncHTTPTransport,
     ConnectTimeout,
@@ -30,6 +31,7 @@ from httpx import (
 from provd.system.http_connections import Connections
 
 __all__ = [
+    "URL",
     "AsyncClient",
     "CertificateMismatch",
     "DigestAuth",
@@ -46,6 +48,9 @@ __all__ = [
 # that pveproxy waits for another cluster node. pveproxy closes idle connections after 5 s (pve-http-server).
 TIMEOUT = Timeout(10.0, read=45.0)
 LIMITS = Limits(max_connections=20, max_keepalive_connections=5, keepalive_expiry=4.0)
+
+OP_LEGACY_SERVER_CONNECT = 4
+"""The module ssl names this option of OpenSSL from Python 3.12 on."""
 
 TIMEOUTS: dict[type[BaseException], str] = {
     ConnectTimeout: f"no connection within {TIMEOUT.connect:.0f} s",
@@ -68,22 +73,28 @@ class CertificateMismatch(ssl.SSLError):
         self.actual = actual
 
 
-def open_client(*, fingerprint: str | None = None) -> AsyncClient:
+def open_client(*, fingerprint: str | None = None, legacy_tls: bool = False) -> AsyncClient:
     """A client for `async with`. Its requests raise `HTTPError` and `InvalidURL`.
 
     `fingerprint` is the SHA-256 of the server's certificate in hexadecimal, with or without colons. It
     replaces all other checks of the certificate. Without it, the system's certificate authorities are used.
+
+    `legacy_tls` is for the firmware of power devices. Intel AMT lacks secure renegotiation (RFC 5746), and
+    its older versions have only RSA key exchange, which most builds of Python leave out.
     """
     verify = ssl.create_default_context() if fingerprint is None else pinned_context(fingerprint)
+    if legacy_tls:
+        verify.options |= ssl.OP_NO_RENEGOTIATION | OP_LEGACY_SERVER_CONNECT
+        verify.set_ciphers("DEFAULT")
     transport = AsyncHTTPTransport(verify=verify, limits=LIMITS, trust_env=False)
     transport._pool._network_backend = Connections()  # httpx 0.28 has no public option for it
     return AsyncClient(transport=transport, timeout=TIMEOUT, follow_redirects=False, trust_env=False)
 
 
-async def find_untrusted(origin: str) -> str | None:
+async def find_untrusted(origin: str, *, legacy_tls: bool = False) -> str | None:
     """The fingerprint of a server's certificate. None: the system trusts it. Raises `HTTPError`."""
     try:
-        async with open_client() as client:
+        async with open_client(legacy_tls=legacy_tls) as client:
             await client.head(origin)
     except HTTPError as exc:
         if not any(isinstance(each, ssl.SSLCertVerificationError) for each in causes(exc)):
@@ -91,7 +102,7 @@ async def find_untrusted(origin: str) -> str | None:
     else:
         return None
     try:
-        async with open_client(fingerprint="00" * 32) as client:
+        async with open_client(fingerprint="00" * 32, legacy_tls=legacy_tls) as client:
             await client.head(origin)
     except HTTPError as exc:
         if (mismatch := find_mismatch(exc)) is not None:

@@ -4,18 +4,12 @@ Nobody offers an emulator. Requests and responses have the form of DSP0226, and 
 go-wsman-messages has recorded.
 """
 
-import re
-import secrets
-from collections.abc import Iterator
-from contextlib import contextmanager
-from hashlib import md5
-from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
-from threading import Thread
 from xml.etree import ElementTree
+
+from bmc.http_device import Device, Handler
 
 CIM = "http://schemas.dmtf.org/wbem/wscim/1/cim-schema/2/"
 REALM = "Digest:A4070000000000000000000000000000"
-NONCE = secrets.token_hex(16)
 ARGUMENTS = {
     "RequestPowerStateChange": "PowerState",
     "ChangeBootOrder": "Source",
@@ -25,14 +19,12 @@ FIRST_LINES = """<?xml version="1.0" encoding="UTF-8"?>
 <a:Envelope xmlns:a="http://www.w3.org/2003/05/soap-envelope" xmlns:g="{space}"><a:Header/><a:Body>"""
 
 
-class Amt(ThreadingHTTPServer):
+class Amt(Device):
     """One machine with the user `admin`."""
 
-    def __init__(self) -> None:
-        super().__init__(("127.0.0.1", 0), Requests)
-        self.password = secrets.token_urlsafe(12)
+    def __init__(self, tls=None) -> None:
+        super().__init__(Requests, tls)
         self.state = "8"
-        self.orders: list[str] = []
 
     def obey(self, method: str, arguments: ElementTree.Element) -> None:
         argument = arguments.find(f"./{{*}}{ARGUMENTS[method]}")
@@ -42,16 +34,12 @@ class Amt(ThreadingHTTPServer):
             self.state = {"10": "2"}.get(value, value)
 
 
-class Requests(BaseHTTPRequestHandler):
-    protocol_version = "HTTP/1.1"
+class Requests(Handler):
     server: Amt
 
-    def do_POST(self) -> None:
+    def do_POST(self) -> None:  # noqa: N802
         body = self.rfile.read(int(self.headers["Content-Length"]))
-        if not self.is_authorized():
-            self.respond(
-                401, "", {"WWW-Authenticate": f'Digest realm="{REALM}", nonce="{NONCE}", qop="auth"'}
-            )
+        if not self.require_digest(REALM):
             return
         envelope = ElementTree.fromstring(body)
         action = envelope.findtext("./{*}Header/{*}Action", "")
@@ -68,36 +56,3 @@ class Requests(BaseHTTPRequestHandler):
             self.server.obey(method, content[0])
             inner = f"<g:{method}_OUTPUT><g:ReturnValue>0</g:ReturnValue></g:{method}_OUTPUT>"
         self.respond(200, f"{FIRST_LINES.format(space=resource)}{inner}</a:Body></a:Envelope>", {})
-
-    def is_authorized(self) -> bool:
-        """RFC 2617 §3.2.2"""
-        given = dict(re.findall(r'(\w+)="?([^",]+)', self.headers.get("Authorization", "")))
-        if given.get("nonce") != NONCE:
-            return False
-        user = _digest(f"admin:{REALM}:{self.server.password}")
-        request = _digest(f"POST:{self.path}")
-        middle = f"{NONCE}:{given['nc']}:{given['cnonce']}:auth"
-        return given["response"] == _digest(f"{user}:{middle}:{request}")
-
-    def respond(self, status: int, text: str, headers: dict[str, str]) -> None:
-        self.send_response(status)
-        for name, value in {**headers, "Content-Length": str(len(text))}.items():
-            self.send_header(name, value)
-        self.end_headers()
-        self.wfile.write(text.encode())
-
-
-def _digest(text: str) -> str:
-    return md5(text.encode(), usedforsecurity=False).hexdigest()
-
-
-@contextmanager
-def open_amt() -> Iterator[Amt]:
-    with Amt() as amt:
-        thread = Thread(target=amt.serve_forever)
-        thread.start()
-        try:
-            yield amt
-        finally:
-            amt.shutdown()
-            thread.join()

@@ -42,6 +42,8 @@ class Chassis:
     machine: Machine
     orders: list[str] = field(factory=list)
     """`power 1`, `reset 1`, `boot pxe`."""
+    refused: set[str] = field(factory=set)
+    """These orders fail."""
 
     async def serve(self, stream: trio.abc.Stream) -> None:
         async with stream:
@@ -50,6 +52,8 @@ class Chassis:
                 await stream.send_all(b"power:%d\n" % self.machine.on)
             elif words == ["get", "boot"]:
                 await stream.send_all(b"boot:default\n")
+            elif " ".join(words[1:]) in self.refused:
+                await stream.send_all(b"refused")
             else:
                 self.orders.append(" ".join(words[1:]))
                 await self._obey(words[1:])

@@ -12,4 +12,6 @@ def tell(path: str, *words: str) -> str:
 
 
 if __name__ == "__main__":
-    sys.stdout.write(tell(*sys.argv[1:]))
+    reply = tell(*sys.argv[1:])
+    sys.stdout.write(reply)
+    sys.exit(reply == "refused")

@@ -11,6 +11,7 @@ import trio
 
 from bmc import chassis_control
 from bmc.chassis import Switch, open_chassis
+from bmc.quirky_redfish import QuirkyBmc
 from deploy.lab.homelab import free_port
 from provd.config.server_types import ServerTypes
 from provd.domain.errors import Conflict
@@ -19,6 +20,7 @@ from provd.domain.lifecycle import Boots, Fact
 from provd.domain.machines.machine_contacts import Contact, Hop
 from provd.domain.machines.power import PowerAction, PowerFailed
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
+from provd.netboot.power import confirmation
 from provd.netboot.power.control import BY_HAND, PowerControl
 from provd.netboot.power.passwords import PowerPasswords
 from provd.netboot.power.wake_on_lan import TIMES, Lan, build_magic_packet
@@ -162,6 +164,37 @@ async def test_a_host_is_removed_after_it_hung(store: Store, tmp_path: Path) -> 
     await store.write(lambda db: hosts.remove(db, host.id))
     await NetworkStart(world.power, world.trail)._reset_once(host)
     assert world.fleet.resetting == set()
+
+
+@pytest.mark.parametrize("has_hung", [False, True])
+async def test_switches_off_to_set_a_locked_boot_device(store, tmp_path, monkeypatch, has_hung):
+    monkeypatch.setattr(network_start, "HANG_SECONDS", 0)
+    with QuirkyBmc(state="On", in_firmware=True) as bmc:
+        world = World(store, tmp_path, None, json.dumps([bmc.settings]))
+        if has_hung:
+            await NetworkStart(world.power, world.trail).recover(await world.host(Fact.SCRIPT_FETCHED))
+        else:
+            await start_until(world, lines=1)
+        assert bmc.orders == ["ForceOff", "Pxe UEFI", "On"]
+
+
+async def test_warns_but_keeps_waiting_if_the_power_stays_off(store, tmp_path, monkeypatch):
+    monkeypatch.setattr(confirmation, "CONFIRM_SECONDS", 0)
+    with QuirkyBmc(ignores={"POST"}) as bmc:
+        world = World(store, tmp_path, None, json.dumps([bmc.settings, {"driver": "wake-on-lan"}]))
+        await start_until(world, lines=2)
+    assert world.messages()[1].endswith("its state is off")
+    assert not any("Wake-on-LAN" in line for line in world.messages())
+
+
+async def start_until(world, lines):
+    """The machine contacts provd when the log has this many lines."""
+    async with trio.open_nursery() as nursery:
+        nursery.start_soon(world.start)
+        with trio.fail_after(TIMEOUT):
+            while len(world.messages()) < lines:
+                await world.fleet.change_signal.next().wait()
+        world.trail.heard(Contact(mac=MAC, hop=Hop.DISCOVER, message="asks for an address"))
 
 
 def host_id_of(world: World) -> HostId:

@@ -56,6 +56,10 @@ class NotSupported(PowerFailed):
     """The driver does not support this action."""
 
 
+class BootDeviceLocked(PowerFailed):
+    """The BMC cannot change the boot device while the machine is in its firmware."""
+
+
 # --- settings ---------------------------------------------------------------------------------------
 #
 # Users of the API can set them for a host. They become arguments of programs like ssh and ipmitool, so no
@@ -87,7 +91,7 @@ def differs(attribute: "attrs.Attribute[Any]", value: object) -> bool:
 
 @frozen(kw_only=True)
 class Settings:
-    """In all texts, `{hostname}` and `{mac}` stand for those of the host."""
+    """In all texts, `{hostname}`, `{hostname_underscores}` and `{mac}` stand for those of the host."""
 
     driver: str
     password: Secret | None = field(default=None, eq=False)
@@ -104,6 +108,11 @@ class Settings:
     def server(self) -> str | None:
         """Its URL, if provd connects to it by HTTP."""
         return None
+
+    @property
+    def reports_state(self) -> bool:
+        """Whether the driver can tell if the power is on."""
+        return True
 
     @property
     def key(self) -> str:
@@ -125,6 +134,8 @@ class Redfish(Settings):
     username: Username
     system: str | None = None
     """Id, name or UUID of the machine, if the BMC has several."""
+    bios: bool = False
+    """The machine boots in BIOS mode, not with UEFI."""
 
     @property
     def name(self) -> str:
@@ -159,7 +170,7 @@ class Amt(Settings):
 
     driver: Literal["amt"] = "amt"
     url: Url
-    """`http://ADDRESS:16992`, or `https://ADDRESS:16993` with TLS."""
+    """`https://ADDRESS:16993`, or `http://ADDRESS:16992` without TLS."""
     username: Username = "admin"
 
     @property
@@ -203,6 +214,8 @@ class HttpCalls(Settings):
     state: Url | None = None
     is_on: str | None = None
     """The response to `state` contains this text if the machine is on."""
+    is_off: str | None = None
+    """It contains this text if the machine is off. Default: every other response means off."""
     method: Literal["GET", "POST", "PUT"] = "GET"
     """Of all requests except `state`, which is a GET request."""
     body: str | None = None
@@ -217,6 +230,10 @@ class HttpCalls(Settings):
     @property
     def server(self) -> str:
         return self.on
+
+    @property
+    def reports_state(self) -> bool:
+        return self.state is not None and self.is_on is not None
 
 
 @frozen(kw_only=True)
@@ -236,6 +253,10 @@ class Commands(Settings):
     def name(self) -> str:
         return Path(self.on[0]).name
 
+    @property
+    def reports_state(self) -> bool:
+        return self.state is not None
+
     def validation_errors(self) -> Iterator[Problem]:
         for name in ("on", "off", "reset", "network_boot", "state"):
             command = getattr(self, name)
@@ -252,6 +273,10 @@ class WakeOnLan(Settings):
     @property
     def name(self) -> str:
         return "Wake-on-LAN"
+
+    @property
+    def reports_state(self) -> bool:
+        return False
 
 
 HostPowerDriver = Redfish | Ipmi | Amt | Fence | HttpCalls | WakeOnLan
@@ -287,6 +312,7 @@ def expand(driver: S, hostname: str, mac: str) -> S:
             case tuple():
                 return tuple(map(replace, value))
             case str():
+                value = value.replace("{hostname_underscores}", hostname.replace("-", "_"))
                 return value.replace("{hostname}", hostname).replace("{mac}", mac)
         return value
 

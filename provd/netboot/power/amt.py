@@ -12,9 +12,8 @@ from attrs import frozen
 
 from provd.domain.machines.power import Amt, PowerFailed, PowerState
 from provd.domain.text.secrets import Secret
-from provd.netboot.power.pinned_client import open_pinned
+from provd.netboot.power.pinned_client import open_pinned, request_with_digest
 from provd.store.database import Store
-from provd.system.http_client import DigestAuth
 
 SOAP = "{http://www.w3.org/2003/05/soap-envelope}"
 ADDRESSING = "{http://schemas.xmlsoap.org/ws/2004/08/addressing}"
@@ -27,11 +26,11 @@ POWER_SERVICE = "CIM_PowerManagementService"
 BOOT_SERVICE = "CIM_BootService"
 BOOT_CONFIG = "CIM_BootConfigSetting"
 SELECTORS = {
-    POWER_SERVICE: ("Name", "Intel(r) AMT Power Management Service"),
-    BOOT_SERVICE: ("Name", "Intel(r) AMT Boot Service"),
-    BOOT_CONFIG: ("InstanceID", "Intel(r) AMT: Boot Configuration 0"),
-    "CIM_BootSourceSetting": ("InstanceID", "Intel(r) AMT: Force PXE Boot"),
-    "CIM_ComputerSystem": ("Name", "ManagedSystem"),
+    POWER_SERVICE: {"Name": "Intel(r) AMT Power Management Service"},
+    BOOT_SERVICE: {"Name": "Intel(r) AMT Boot Service"},
+    BOOT_CONFIG: {"InstanceID": "Intel(r) AMT: Boot Configuration 0"},
+    "CIM_BootSourceSetting": {"InstanceID": "Intel(r) AMT: Force PXE Boot"},
+    "CIM_ComputerSystem": {"CreationClassName": "CIM_ComputerSystem", "Name": "ManagedSystem"},
 }
 """AMT has one instance of each class that matters here, or one with this name."""
 
@@ -88,13 +87,14 @@ class AmtDriver:
 
     async def _post(self, action: str, kind: str, body: Element | None) -> Element:
         one, url = self.settings, f"{self.settings.url}/wsman"
-        auth = DigestAuth(one.username, self.password.reveal())
         async with open_pinned(self.store, url) as client:
-            response = await client.post(
+            response = await request_with_digest(
+                client,
+                "POST",
                 url,
+                (one.username, self.password.reveal()),
                 content=_envelope(url, action, kind, body),
                 headers={"Content-Type": "application/soap+xml;charset=UTF-8"},
-                auth=auth,
             )
         if response.status_code == 401:
             raise PowerFailed(f"{one.name} refuses the login as {one.username}")
@@ -125,9 +125,9 @@ def _envelope(url: str, action: str, kind: str, body: Element | None) -> bytes:
 def _select(parent: Element, kind: str) -> None:
     SubElement(parent, f"{WSMAN}ResourceURI").text = CIM + kind
     if kind in SELECTORS:
-        name, value = SELECTORS[kind]
         selectors = SubElement(parent, f"{WSMAN}SelectorSet")
-        SubElement(selectors, f"{WSMAN}Selector", {"Name": name}).text = value
+        for name, value in SELECTORS[kind].items():
+            SubElement(selectors, f"{WSMAN}Selector", {"Name": name}).text = value
 
 
 def _text(found: Element, name: str) -> str:

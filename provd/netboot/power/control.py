@@ -12,6 +12,8 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.machines.power import (
+    Commands,
+    HttpCalls,
     PowerAction,
     PowerDriver,
     PowerFailed,
@@ -19,6 +21,7 @@ from provd.domain.machines.power import (
     WakeOnLan,
     expand,
 )
+from provd.netboot.power.confirmation import wait_for_state
 from provd.netboot.power.driver import Driver
 from provd.netboot.power.passwords import PowerPasswords
 from provd.netboot.power.pinned_client import origin_of
@@ -37,6 +40,12 @@ PERFORM: Mapping[PowerAction, Callable[[Driver], Awaitable[None]]] = {
     PowerAction.OFF: lambda driver: driver.off(),
     PowerAction.RESET: lambda driver: driver.reset(),
     PowerAction.NETWORK_BOOT: lambda driver: driver.boot_from_network_once(),
+}
+
+STATE_AFTER = {
+    PowerAction.ON: PowerState.ON,
+    PowerAction.OFF: PowerState.OFF,
+    PowerAction.RESET: PowerState.ON,
 }
 
 CUTS_POWER = frozenset({PowerAction.OFF, PowerAction.RESET})
@@ -74,7 +83,7 @@ class PowerControl:
             except PowerFailed as exc:
                 failures.append(str(exc))
                 continue
-            said = f"{action.label} sent through {driver.name}"
+            said = f"{action.label} sent through {driver.name}, which {_evidence(driver, action)}"
             await self.note(host, f"{said} (requested by {by})")
             return said
         if not failures:
@@ -92,9 +101,20 @@ class PowerControl:
         await self.note(host, f"{by} trusts the current certificates of its power drivers")
 
     async def perform(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
+        """Send an action and confirm it. Raises `PowerFailed`."""
+        await self.send(host, driver, action)
+        await self.confirm(host, driver, action)
+
+    async def send(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
         """Raises `PowerFailed`, also if there is no answer."""
-        with deadline(driver):
+        with deadline(driver, steps=3 if action is PowerAction.RESET else 1):  # It may be off, wait and on.
             await PERFORM[action](self._open(host, driver))
+
+    async def confirm(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
+        """Wait for the state that follows an action, if the driver can tell. Raises `PowerFailed`."""
+        if action in STATE_AFTER and driver.reports_state:
+            with deadline(driver):
+                await wait_for_state(self._open(host, driver), driver.name, STATE_AFTER[action])
 
     async def state(self, host: Host, driver: PowerDriver) -> PowerState:
         """Raises `PowerFailed`, also if there is no answer."""
@@ -135,10 +155,18 @@ class PowerControl:
         return open_driver(settings, password, store)
 
 
+def _evidence(driver: PowerDriver, action: PowerAction) -> str:
+    """What provd knows after it has performed an action."""
+    if action in STATE_AFTER and driver.reports_state:
+        return f"reports that the power is {STATE_AFTER[action]}"
+    return "cannot confirm it" if isinstance(driver, HttpCalls | Commands | WakeOnLan) else "confirmed it"
+
+
 @contextmanager
-def deadline(driver: PowerDriver) -> Iterator[None]:
+def deadline(driver: PowerDriver, steps: int = 1) -> Iterator[None]:
+    seconds = steps * DRIVER_SECONDS
     try:
-        with trio.fail_after(DRIVER_SECONDS):
+        with trio.fail_after(seconds):
             yield
     except trio.TooSlowError as exc:
-        raise PowerFailed(f"{driver.name} did not answer within {DRIVER_SECONDS:.0f} s") from exc
+        raise PowerFailed(f"{driver.name} did not answer within {seconds:.0f} s") from exc

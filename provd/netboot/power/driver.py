@@ -9,7 +9,7 @@ from provd.domain.machines.power import PowerState
 
 
 class Driver(Protocol):
-    """All methods raise `PowerFailed`. Only the machine's next contact shows that it obeyed."""
+    """All methods raise `PowerFailed`. An action returns when the device has accepted it."""
 
     async def state(self) -> PowerState: ...
 

@@ -8,6 +8,7 @@ from attrs import frozen
 from provd.domain.machines.power import Fence, NotSupported, PowerState
 from provd.domain.text.secrets import Secret
 from provd.netboot.power import programs
+from provd.netboot.power.steps import power_cycle
 
 STATES = {0: PowerState.ON, 2: PowerState.OFF}
 """By the exit status of `status`."""
@@ -28,7 +29,11 @@ class FenceDriver:
         await self._run("off")
 
     async def reset(self) -> None:
-        await self._run("reboot")
+        """An agent's `reboot` has no pause, and succeeds even if the power stays off."""
+        if "method=cycle" in self.settings.options:  # The operator has chosen the device's own reset.
+            await self._run("reboot")
+        else:
+            await power_cycle(self, self.settings)
 
     async def boot_from_network_once(self) -> None:
         raise NotSupported(f"{self.settings.agent} cannot choose what a machine boots")

@@ -4,7 +4,7 @@ from attrs import frozen
 
 from provd.domain.machines.power import HttpCalls, PowerFailed, PowerState
 from provd.domain.text.secrets import Secret
-from provd.netboot.power.pinned_client import open_pinned
+from provd.netboot.power.pinned_client import open_pinned, request_with_digest
 from provd.netboot.power.steps import StepDriver
 from provd.store.database import Store
 from provd.system.http_client import Response
@@ -20,7 +20,11 @@ class HttpDriver(StepDriver):
         if self.settings.state is None or self.settings.is_on is None:
             return PowerState.UNKNOWN
         response = await self._request("GET", self.settings.state)
-        return PowerState.ON if self.settings.is_on in response.text else PowerState.OFF
+        if self.settings.is_on in response.text:
+            return PowerState.ON
+        if self.settings.is_off is None or self.settings.is_off in response.text:
+            return PowerState.OFF
+        return PowerState.UNKNOWN
 
     async def run(self, step: str) -> None:
         await self._request(self.settings.method, step, self.settings.body)
@@ -36,7 +40,14 @@ class HttpDriver(StepDriver):
             headers["Content-Type"] = "application/json"
         async with open_pinned(self.store, url) as client:
             response = await client.request(method, url, content=body, headers=headers, auth=auth)
+            if auth is not None and _asks_for_digest(response):
+                response = await request_with_digest(client, method, url, auth, content=body, headers=headers)
         if not response.is_success:
             status = f"{response.status_code} {response.reason_phrase}"
             raise PowerFailed(f"{self.settings.name} answered {status}")
         return response
+
+
+def _asks_for_digest(response: Response) -> bool:
+    challenges = response.headers.get_list("WWW-Authenticate")
+    return response.status_code == 401 and any(one.lower().startswith("digest ") for one in challenges)

@@ -2,6 +2,7 @@
 
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager
+from typing import Any
 from urllib.parse import urlsplit
 
 from provd.domain.machines.power import PowerFailed
@@ -9,8 +10,10 @@ from provd.store.database import Store, now
 from provd.store.machines import power
 from provd.system.http_client import (
     AsyncClient,
+    DigestAuth,
     HTTPError,
     InvalidURL,
+    Response,
     describe_failure,
     find_mismatch,
     find_untrusted,
@@ -29,7 +32,7 @@ async def open_pinned(store: Store, url: str) -> AsyncIterator[AsyncClient]:
     try:
         if origin.startswith("https:"):
             fingerprint = store.read(lambda db: power.fingerprint(db, origin)) or await _pin(store, origin)
-        async with open_client(fingerprint=fingerprint) as client:
+        async with open_client(fingerprint=fingerprint, legacy_tls=True) as client:
             yield client
     except (HTTPError, InvalidURL) as exc:
         changed = find_mismatch(exc) is not None
@@ -37,9 +40,18 @@ async def open_pinned(store: Store, url: str) -> AsyncIterator[AsyncClient]:
         raise PowerFailed(f"{origin} does not answer: {describe_failure(exc)}{advice}") from exc
 
 
+async def request_with_digest(
+    client: AsyncClient, method: str, url: str, login: tuple[str, str], **more: Any
+) -> Response:
+    try:
+        return await client.request(method, url, auth=DigestAuth(*login), **more)
+    except (KeyError, ValueError, NotImplementedError) as exc:  # httpx raises these for odd challenges
+        raise PowerFailed(f"{origin_of(url)} asks for an unsupported kind of Digest authentication") from exc
+
+
 async def _pin(store: Store, origin: str) -> str | None:
     """A certificate that the system trusts may change, so it is not pinned."""
-    fingerprint = await find_untrusted(origin)
+    fingerprint = await find_untrusted(origin, legacy_tls=True)
     if fingerprint is not None:
         seen = fingerprint
         await store.write(lambda db: power.pin(db, origin, seen, now()))

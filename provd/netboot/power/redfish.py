@@ -1,97 +1,43 @@
 """Redfish, the HTTP API of BMCs (DMTF DSP0266, schema ComputerSystem)."""
 
 from collections.abc import AsyncIterator, Iterator, Mapping
-from contextlib import asynccontextmanager
-from typing import Annotated, Any, TypeVar
-from urllib.parse import urljoin, urlsplit
+from contextlib import asynccontextmanager, suppress
+from typing import Any, TypeVar
 
-from attrs import Factory, define, field, frozen
-from cattrs import override
+import trio
+from attrs import define, evolve, field, frozen
 
 from provd.domain.errors import BadDocument
-from provd.domain.machines.power import PowerFailed, PowerState, Redfish
+from provd.domain.machines.power import BootDeviceLocked, PowerFailed, PowerState, Redfish
 from provd.domain.text.input_parser import InputErrors, new_parser, parse
-from provd.domain.text.secrets import Secret
+from provd.domain.text.secrets import Secret, without
 from provd.domain.text.untrusted_json import one_line, parse_json
+from provd.netboot.power import confirmation
 from provd.netboot.power.pinned_client import open_pinned
+from provd.netboot.power.redfish_schema import (
+    ActionInfo,
+    BootSettings,
+    Collection,
+    ErrorBody,
+    ResetAction,
+    System,
+)
+from provd.netboot.power.steps import power_cycle
 from provd.store.database import Store
-from provd.system.http_client import AsyncClient, Response
+from provd.system.http_client import URL, AsyncClient, Response
 
 T = TypeVar("T")
 
 PARSER = new_parser(strict=False)
 STATES = {"On": PowerState.ON, "Off": PowerState.OFF}
 
-RESET = ("ForceRestart", "PowerCycle", "GracefulRestart")
+RESET = ("ForceRestart", "PowerCycle")
 """In the order of preference: not every BMC has all of them."""
 PRECONDITION = (412, 428)
-
-
-@frozen(kw_only=True)
-class Reason:
-    message: Annotated[str, override(rename="Message")]
-
-
-@frozen(kw_only=True)
-class Error:
-    """DSP0266, "Error responses": BMCs put the real reason in either place."""
-
-    message: str = ""
-    info: Annotated[tuple[Reason, ...], override(rename="@Message.ExtendedInfo")] = ()
-
-    @property
-    def text(self) -> str:
-        return " ".join(reason.message for reason in self.info) or self.message
-
-
-@frozen(kw_only=True)
-class ErrorBody:
-    error: Error
-
-
-@frozen(kw_only=True)
-class Link:
-    path: Annotated[str, override(rename="@odata.id")]
-
-
-@frozen(kw_only=True)
-class Collection:
-    members: Annotated[tuple[Link, ...], override(rename="Members")]
-
-
-@frozen(kw_only=True)
-class ResetAction:
-    target: str
-    allowed: Annotated[tuple[str, ...], override(rename="ResetType@Redfish.AllowableValues")] = ()
-
-
-@frozen(kw_only=True)
-class Actions:
-    reset: Annotated[ResetAction, override(rename="#ComputerSystem.Reset")]
-
-
-@frozen(kw_only=True)
-class Boot:
-    mode: Annotated[str | None, override(rename="BootSourceOverrideMode")] = None
-
-
-@frozen(kw_only=True)
-class Settings:
-    place: Annotated[Link | None, override(rename="SettingsObject")] = None
-
-
-@frozen(kw_only=True)
-class System:
-    """The machine that a BMC controls."""
-
-    path: Annotated[str, override(rename="@odata.id")]
-    id: Annotated[str, override(rename="Id")] = ""
-    name: Annotated[str, override(rename="Name")] = ""
-    uuid: Annotated[str | None, override(rename="UUID")] = None
-    power_state: Annotated[str | None, override(rename="PowerState")] = None
-    boot: Annotated[Boot, override(rename="Boot")] = Factory(Boot)
-    settings: Annotated[Settings, override(rename="@Redfish.Settings")] = Factory(Settings)
-    actions: Annotated[Actions, override(rename="Actions")]
+REDIRECTS = (301, 302, 307, 308)
+MAX_REDIRECTS = 5
+READ_BACK_TIMES = 4
+"""Some BMCs apply a change after they have answered."""
 
 
 @frozen(kw_only=True)
@@ -105,52 +51,56 @@ class RedfishDriver:
             return STATES.get((await bmc.system()).power_state or "", PowerState.UNKNOWN)
 
     async def on(self) -> None:
-        await self._reset("On", "ForceOn")
+        async with self._connect() as bmc:
+            await bmc.switch(await bmc.reset_action(), "On", "ForceOn")
 
     async def off(self) -> None:
-        await self._reset("ForceOff")
+        async with self._connect() as bmc:
+            await bmc.switch(await bmc.reset_action(), "ForceOff")
 
     async def reset(self) -> None:
-        await self._reset(*RESET)
+        """A graceful restart is the last choice, because a machine that hangs ignores it."""
+        async with self._connect() as bmc:
+            action = await bmc.reset_action()
+            if "ForceOff" not in action.allowed or any(kind in action.allowed for kind in RESET):
+                await bmc.switch(action, *RESET, "GracefulRestart")
+                return
+        await power_cycle(self, self.settings)
 
     async def boot_from_network_once(self) -> None:
         async with self._connect() as bmc:
             system = await bmc.system()
-            refusal = None
-            for path, boot in boot_overrides(system):
-                response = await bmc.patch(path, {"Boot": boot})
-                if response.is_success:
+            failures = []
+            for path, boot in boot_overrides(system, bios=self.settings.bios):
+                try:
+                    bmc.check(await bmc.patch(path, {"Boot": boot}))
+                    await bmc.confirm_network_boot(system)
+                except BootDeviceLocked:
+                    raise
+                except PowerFailed as exc:
+                    failures.append(exc)
+                else:
                     return
-                refusal = refusal or bmc.refused(response)
-            assert refusal is not None
-            raise refusal
-
-    async def _reset(self, *kinds: str) -> None:
-        """The first of `kinds` that the BMC lists; without a list, the first one."""
-        async with self._connect() as bmc:
-            action = (await bmc.system()).actions.reset
-            kind = next((kind for kind in kinds if kind in action.allowed), kinds[0])
-            bmc.check(await bmc.request("POST", action.target, json={"ResetType": kind}))
+            raise failures[0]
 
     @asynccontextmanager
     async def _connect(self) -> AsyncIterator["Bmc"]:
         async with open_pinned(self.store, self.settings.url) as client:
+            client.headers["Accept-Encoding"] = "identity"  # Compression changes the ETag of some BMCs.
             yield Bmc(self.settings, self.password, client)
 
 
-def boot_overrides(system: System) -> Iterator[tuple[str, Mapping[str, str]]]:
+def boot_overrides(system: System, *, bios: bool = False) -> Iterator[tuple[str, Mapping[str, str]]]:
     """The same request in all forms that BMCs expect, the most common one first.
 
-    Supermicro falls back to BIOS mode unless the request has the current mode. HPE rejects such a request.
-    Dell's iDRAC 10 and some BMCs by AMI accept changes only in the settings object.
+    Supermicro falls back to BIOS mode unless the request has a mode. HPE rejects such a request. The mode
+    that a BMC reports is not the machine's: Gigabyte and Intel say "Legacy" while no override is set.
     """
     once = {"BootSourceOverrideEnabled": "Once", "BootSourceOverrideTarget": "Pxe"}
-    with_mode = once | {"BootSourceOverrideMode": system.boot.mode} if system.boot.mode else once
-    places = [system.settings.place.path] if system.settings.place is not None else []
-    for path in (system.path, *places):
-        yield path, with_mode
-        if with_mode is not once:
-            yield path, once
+    for path in system.boot_paths:
+        if system.boot.mode:
+            yield path, once | {"BootSourceOverrideMode": "Legacy" if bios else "UEFI"}
+        yield path, once
 
 
 @define
@@ -167,6 +117,9 @@ class Bmc:
             await self._get(link.path, System)
             for link in (await self._get("/redfish/v1/Systems", Collection)).members
         ]
+        found = [one for one in found if one.actions.reset]  # GPU boards are listed as systems without it.
+        if not found:
+            raise PowerFailed(f"{self.settings.url} has no system that it can switch on or off")
         wanted = self.settings.system
         if wanted is not None:
             found = [one for one in found if wanted in (one.id, one.name, one.uuid)]
@@ -177,33 +130,86 @@ class Bmc:
             )
         return found[0]
 
+    async def reset_action(self) -> ResetAction:
+        """OpenBMC and AMI list the allowed kinds in a separate document, which provd can do without."""
+        action = (await self.system()).actions.reset
+        assert action is not None
+        if not action.allowed and action.info:
+            with suppress(PowerFailed):
+                for parameter in (await self._get(action.info, ActionInfo)).parameters:
+                    if parameter.name == "ResetType":
+                        return evolve(action, allowed=parameter.allowed)
+        return action
+
+    async def switch(self, action: ResetAction, *kinds: str) -> None:
+        """The first of `kinds` that the BMC lists; without a list, the first one."""
+        kind = next((kind for kind in kinds if kind in action.allowed), kinds[0])
+        self.check(await self.request("POST", action.target, json={"ResetType": kind}))
+
+    async def confirm_network_boot(self, system: System) -> None:
+        """PiKVM accepts every change and ignores it."""
+        for attempt in range(READ_BACK_TIMES):
+            await trio.sleep(confirmation.POLL_SECONDS if attempt else 0)
+            for path in system.boot_paths:
+                with suppress(PowerFailed):  # A settings object may exist only while changes are pending.
+                    if (await self._get(path, BootSettings)).boot.is_network:
+                        return
+        raise PowerFailed(
+            f"{self.settings.url} accepted the network boot, but does not show it as set. Put the network"
+            " first in the machine's boot order"
+        )
+
     async def patch(self, path: str, body: Mapping[str, Any]) -> Response:
-        """Some BMCs require `If-Match` with the version that is changed, others reject it."""
+        """Some BMCs require `If-Match`, others reject it. Some refuse the weak ETag that they have sent."""
         response = await self.request("PATCH", path, json=body)
         if response.status_code in PRECONDITION:
             etag = (await self.request("GET", path)).headers.get("ETag", "*")
             response = await self.request("PATCH", path, json=body, headers={"If-Match": etag})
+            if response.status_code in PRECONDITION and etag.startswith("W/"):
+                strong = etag.removeprefix("W/")
+                response = await self.request("PATCH", path, json=body, headers={"If-Match": strong})
         return response
 
     async def request(self, method: str, path: str, **more: Any) -> Response:
-        url = urljoin(self.settings.url, path)
-        if urlsplit(url)[:2] != urlsplit(self.settings.url)[:2]:
-            raise PowerFailed(f"{self.settings.url} refers to another server: {one_line(path)}")
-        auth = (self.settings.username, self.password.reveal())
-        return await self.client.request(method, url, auth=auth, **more)
+        """Follows redirects with the same method and body: iLO 4 adds a slash to each path."""
+        url, auth = URL(self.settings.url), (self.settings.username, self.password.reveal())
+        for _ in range(MAX_REDIRECTS + 1):
+            url = self._resolve(url, path)
+            response = await self.client.request(method, url, auth=auth, **more)
+            if response.status_code not in REDIRECTS or "Location" not in response.headers:
+                return response
+            path = response.headers["Location"]
+        raise PowerFailed(f"{self.settings.url} redirects too often, last to {one_line(path)}")
+
+    def _resolve(self, base: URL, path: str) -> URL:
+        """The password must not go to another host or port, or lose its encryption."""
+        with suppress(ValueError):
+            url = base.join(path)
+            if (url.scheme, url.netloc) == (base.scheme, base.netloc):
+                return url
+        raise PowerFailed(
+            f"{self.settings.url} refers to another server: {one_line(path)}. If that is the BMC, set `url`"
+            " to its address"
+        )
 
     def check(self, response: Response) -> None:
         if not response.is_success:
             raise self.refused(response)
 
     def refused(self, response: Response) -> PowerFailed:
-        if response.status_code in (401, 403):
+        if response.status_code == 401:
             return PowerFailed(f"{self.settings.url} refuses the login as {self.settings.username}")
+        if "UnableToModifyDuringSystemPOST" in response.text:
+            return BootDeviceLocked(
+                f"{self.settings.url} refuses changes while the machine is in its firmware"
+                " (UnableToModifyDuringSystemPOST). Switch it off first"
+            )
         try:
             told = parse(ErrorBody, parse_json(response.content), PARSER).error.text
         except (BadDocument, InputErrors):
             told = response.text
-        return PowerFailed(f"{self.settings.url} answered {response.status_code}: {one_line(told, 300)}")
+        told = one_line(without(self.password, told), 300) or response.reason_phrase
+        return PowerFailed(f"{self.settings.url} answered {response.status_code}: {told}")
 
     async def _get(self, path: str, kind: type[T]) -> T:
         response = await self.request("GET", path)

@@ -1,14 +1,31 @@
 """Drivers whose steps the operator has set: a URL or a command for `on`, `off` and so on."""
 
 from abc import ABC, abstractmethod
+from contextlib import suppress
 from typing import Any
 
 import trio
 
-from provd.domain.machines.power import Commands, HttpCalls, NotSupported, PowerState
+from provd.domain.machines.power import Commands, HttpCalls, NotSupported, PowerFailed, PowerState, Settings
+from provd.netboot.power.confirmation import wait_for_state
+from provd.netboot.power.driver import Driver
 
 PAUSE_SECONDS = 10.0
 """Between off and on at an outlet: power supplies hold some charge."""
+
+
+async def power_cycle(driver: Driver, settings: Settings) -> None:
+    """Reset a machine in steps: off, a pause, then on."""
+    await driver.off()
+    if settings.reports_state:
+        try:
+            await wait_for_state(driver, settings.name, PowerState.OFF)
+        except PowerFailed:
+            with suppress(PowerFailed):
+                await driver.on()  # The state may be wrong, and a reset must not leave the machine off.
+            raise
+    await trio.sleep(PAUSE_SECONDS)
+    await driver.on()
 
 
 class StepDriver(ABC):
@@ -30,10 +47,8 @@ class StepDriver(ABC):
     async def reset(self) -> None:
         if self.settings.reset is not None:
             await self._run("reset")
-            return
-        await self.off()
-        await trio.sleep(PAUSE_SECONDS)
-        await self.on()
+        else:
+            await power_cycle(self, self.settings)
 
     async def boot_from_network_once(self) -> None:
         await self._run("network_boot")

@@ -14,6 +14,7 @@ async def test_a_rebuild_starts_the_machine(world: World, tmp_path: Path) -> Non
         on = False
 
         async def power_on(self) -> None:
+            self.on = True
             world.power_on(machine)
 
     async with open_redfish(tmp_path / "bmc", Power()) as bmc:

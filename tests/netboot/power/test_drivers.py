@@ -1,67 +1,27 @@
 """Power drivers and real programs: a Redfish emulator, an IPMI simulator and a fence agent."""
 
 import sys
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator
 from pathlib import Path
 from platform import freedesktop_os_release
-from typing import Any
 
 import pytest
-import yaml
 
 from bmc import chassis_control
-from bmc.amt import open_amt
+from bmc.amt import Amt
 from bmc.chassis import Chassis, open_chassis
 from bmc.emulators import Bmc, needs_ipmi, open_ipmi, open_redfish
+from bmc.legacy_tls import LegacyTls
+from bmc.shelly import Shelly
 from debian_packages import files_of
-from provd.config.server_types import ServerTypes
-from provd.domain.hosts import Host, HostOptions, Mac
-from provd.domain.machines.power import PowerAction, PowerFailed, PowerState
-from provd.netboot.power import programs, steps
-from provd.netboot.power.control import PowerControl
-from provd.netboot.power.passwords import PowerPasswords
-from provd.store import hosts
-from provd.store.change_signal import ChangeSignal
-from provd.store.database import now, open_store
-from provd.store.host_changes import Fleet
+from netboot.power.machine import Control, Machine
+from provd.domain.machines.power import HttpCalls, PowerAction, PowerFailed, PowerState, expand
+from provd.netboot.power import programs
+from provd.store.database import now
 from provd.store.machines import power
-from provd.system.keys import Seal
+from provd.system.http_client import HTTPError, describe_failure, open_client
 
-Json = dict[str, Any]
-Control = Callable[[Json], "Machine"]
-
-
-class Machine:
-    """A host with one power driver, set for its server type."""
-
-    def __init__(self, directory: Path, fleet: Fleet, host: Host, settings: Json) -> None:
-        settings = dict(settings)
-        if password := settings.pop("password", None):
-            settings["password_file"] = str(directory / "password")
-            (directory / "password").touch(mode=0o600)
-            (directory / "password").write_text(password)
-        nuc = {"display_name": "NUC", "boot_disk": "/dev/sda", "hostname_prefix": "nuc", "power": [settings]}
-        (directory / "types.yaml").write_text(yaml.safe_dump({"server_types": {"nuc": nuc}}))
-        types, passwords = ServerTypes(directory / "types.yaml"), PowerPasswords(Seal(bytes(32)), None)
-        self.power, self.host = PowerControl(fleet, types, passwords, lambda: None), host
-
-    async def state(self) -> PowerState:
-        return await self.power.state(self.host, self.power.drivers(self.host)[0])
-
-    async def act(self, *actions: PowerAction) -> None:
-        for action in actions:
-            await self.power.act(self.host.id, action, "a test")
-
-
-@pytest.fixture
-async def control(tmp_path: Path) -> AsyncIterator[Control]:
-    with open_store(tmp_path / "provd.db") as store:
-        fleet = Fleet(store, ChangeSignal())
-        mac = Mac("52:54:00:00:00:01")
-        host = await fleet.change(
-            lambda change: hosts.register(change.db, "nuc1", mac, "nuc", HostOptions(), change.at)
-        )
-        yield lambda settings: Machine(tmp_path, fleet, host, settings)
+pytestmark = pytest.mark.usefixtures("no_waiting")
 
 
 @pytest.fixture
@@ -119,6 +79,30 @@ async def test_ipmi(control: Control, ipmi: Bmc) -> None:
 
 
 @needs_ipmi
+async def test_ipmi_reports_what_the_bmc_did_not_do(control, ipmi):
+    machine = control(ipmi.settings)
+    ipmi.chassis.refused = {"boot pxe"}
+    with pytest.raises(PowerFailed, match="Boot Parameter 5 failed"):
+        await machine.act(PowerAction.NETWORK_BOOT)
+    with pytest.raises(PowerFailed, match="its state is off"):
+        await machine.act(PowerAction.RESET)
+
+
+@needs_ipmi
+async def test_ipmi_switches_the_timer_of_the_boot_device_off(control, ipmi, monkeypatch):
+    """The simulator has no such timer, so only the request is visible."""
+    commands, run = [], programs.run
+
+    async def record(command, **more):
+        commands.append(" ".join(command).partition("OPERATOR ")[2])
+        return await run(command, **more)
+
+    monkeypatch.setattr(programs, "run", record)
+    await control(ipmi.settings).act(PowerAction.NETWORK_BOOT)
+    assert commands == ["raw 0x00 0x08 0x03 0x08", "chassis bootdev pxe options=efiboot"]
+
+
+@needs_ipmi
 async def test_a_fence_agent(
     control: Control, ipmi: Bmc, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -133,21 +117,29 @@ async def test_a_fence_agent(
     )
     program.chmod(0o755)
     monkeypatch.setattr(programs, "SEARCHED", f"{tmp_path}:{programs.SEARCHED}")
-    options = ["lanplus=1", "privlvl=operator", "cipher=3", f"ipport={ipmi.settings['port']}"]
+    options = ["lanplus=1", "privlvl=operator", "cipher=3", "power_wait=0", f"ipport={ipmi.settings['port']}"]
     same = {name: ipmi.settings[name] for name in ("address", "username", "password")}
     machine = control({"driver": "fence", "agent": program.name, "options": options, **same})
     assert await machine.state() is PowerState.OFF
     await machine.act(PowerAction.ON)
     assert await machine.state() is PowerState.ON
     assert ipmi.orders == ["power 1"]
+    await machine.act(PowerAction.RESET)
+    assert ipmi.orders == ["power 1", "power 0", "power 1"]
+    ipmi.chassis.refused = {"power 1"}
+    impatient = [*options, "power_timeout=1"]
+    machine = control({"driver": "fence", "agent": program.name, "options": impatient, **same})
+    with pytest.raises(PowerFailed, match="on failed"):
+        await machine.act(PowerAction.RESET)
     with pytest.raises(PowerFailed, match="cannot choose"):
         await machine.act(PowerAction.NETWORK_BOOT)
 
 
-async def test_intel_amt(control: Control) -> None:
+@pytest.mark.parametrize("key_exchange", [None, "ECDHE-RSA", "RSA"])
+async def test_intel_amt(control: Control, tmp_path: Path, key_exchange: str | None) -> None:
     """The boot order is chosen as in Intel's own consoles."""
-    with open_amt() as amt:
-        url = f"http://127.0.0.1:{amt.server_port}"
+    with Amt(key_exchange and LegacyTls(tmp_path, key_exchange)) as amt:
+        url = amt.url
         machine = control({"driver": "amt", "url": url, "password": amt.password})
         assert await machine.state() is PowerState.OFF
         await machine.act(PowerAction.NETWORK_BOOT, PowerAction.ON)
@@ -164,6 +156,55 @@ async def test_intel_amt(control: Control) -> None:
         ]
         with pytest.raises(PowerFailed, match="refuses the login as admin"):
             await control({"driver": "amt", "url": url, "password": "wrong"}).state()
+
+
+@pytest.mark.parametrize("fingerprint", [None, "00" * 32])
+async def test_only_power_drivers_accept_legacy_tls(tmp_path, fingerprint):
+    with Amt(LegacyTls(tmp_path, "ECDHE-RSA")) as amt:
+        async with open_client(fingerprint=fingerprint) as client:
+            with pytest.raises(HTTPError) as failure:
+                await client.get(amt.url)
+    assert describe_failure(failure.value) == "TLS failed: unsafe legacy renegotiation disabled"
+
+
+async def test_a_plug_with_digest_authentication(control):
+    with Shelly() as plug:
+        await assert_obeys(control(plug.settings), plug.orders)
+        with pytest.raises(PowerFailed, match="401"):
+            await control(plug.settings | {"password": "wrong"}).state()
+        plug.algorithm = "SHA-512-256"
+        with pytest.raises(PowerFailed, match="unsupported kind of Digest"):
+            await control(plug.settings).state()
+
+
+async def test_an_unknown_state_does_not_confirm_off(control):
+    with Shelly() as plug, pytest.raises(PowerFailed, match="its state is unknown"):
+        await control(plug.settings | {"is_off": "another text"}).act(PowerAction.OFF)
+
+
+async def test_a_reset_without_confirmation_does_not_leave_the_machine_off(control):
+    with Shelly() as plug:
+        with pytest.raises(PowerFailed, match="its state is on"):
+            await control(plug.settings | {"is_on": "output"}).act(PowerAction.RESET)
+        assert plug.orders == ["power 0", "power 1"]
+
+
+@pytest.mark.parametrize(
+    ("more", "action", "evidence"),
+    [
+        ({}, PowerAction.ON, "cannot confirm it"),
+        ({"state": ["/bin/echo", "on"]}, PowerAction.ON, "reports that the power is on"),
+        ({"state": ["/bin/echo", "on"]}, PowerAction.NETWORK_BOOT, "cannot confirm it"),
+    ],
+)
+async def test_the_message_says_what_is_confirmed(control, more, action, evidence):
+    machine = control({"driver": "command", "on": ["/bin/true"], "network_boot": ["/bin/true"], **more})
+    assert (await machine.power.act(machine.host.id, action, "a test")).endswith(evidence)
+
+
+def test_a_host_name_becomes_an_entity_id():
+    driver = HttpCalls(on="http://{hostname}/switch.{hostname_underscores}")
+    assert expand(driver, "pve-1", "").on == "http://pve-1/switch.pve_1"
 
 
 async def test_http_calls(control: Control, redfish: Bmc) -> None:
@@ -188,9 +229,8 @@ async def test_http_calls(control: Control, redfish: Bmc) -> None:
         await machine.act(PowerAction.OFF)
 
 
-async def test_commands(control: Control, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_commands(control: Control) -> None:
     """Without a command for reset, the machine is switched off and on."""
-    monkeypatch.setattr(steps, "PAUSE_SECONDS", 0)
     async with open_chassis() as chassis:
         await use_commands(control, chassis)
 
