@@ -16,9 +16,9 @@ from provd.cluster.connection import ClusterConnection
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.operation_context import OperationContext
-from provd.cluster.status.survey import read_ceph_nodes, read_cluster, read_guests
+from provd.cluster.status.survey import read_cluster
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.cluster.cluster import Node
+from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.errors import ClusterFailed, Conflict, InventoryFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Departure, Guests, Kind, Operation, OperationOptions
@@ -149,15 +149,16 @@ class DecommissionStarter:
     async def _must_move_guests(
         self, host: Host, member: Node, password: Secret | None, *, wipe: bool
     ) -> bool:
-        """Raises `Conflict` if they cannot move, or if the wipe would erase the disks of Ceph."""
+        """Raises `Conflict` if they cannot move, or if Ceph needs the member."""
         if not member.online and not wipe:
             return False
-        asked = await self._connection.member(password, avoid={member.name})
-        found = await read_guests(asked)
-        ceph = await read_ceph_nodes(asked) if wipe else frozenset()
-        if member.name in ceph:
-            raise Conflict(f"{host.hostname} runs Ceph: first remove its OSDs and services from Ceph")
-        guests = ", ".join(str(guest.vmid) for guest in found if guest.node == member.name)
+        survey = await self._connection.survey(password, avoid={member.name})
+        if survey.guests is None:
+            raise ClusterFailed(
+                f"provd could not read the guests of {member.name}: {survey.unseen['guests']}"
+            )
+        _check_no_ceph(survey, member)
+        guests = ", ".join(str(guest.vmid) for guest in survey.guests if guest.node == member.name)
         if guests and self._access.credentials.key is None:
             raise Conflict(f"{host.hostname} has guests: move {guests} to other members first")
         if guests and not member.online:
@@ -174,3 +175,10 @@ class DecommissionStarter:
         asked = await self._connection.member(password, avoid={host.hostname})
         cluster = await read_cluster(asked)
         return cluster.node(host.hostname) if cluster is not None else None
+
+
+def _check_no_ceph(survey: Survey, member: Node) -> None:
+    if survey.runs_ceph(member):
+        raise Conflict(f"{member.name} runs Ceph: first remove its OSDs and services from Ceph")
+    if reason := survey.why_ceph_is_unknown(member):
+        raise Conflict(f"provd could not read whether {member.name} runs Ceph: {reason}. Nothing was changed")

@@ -8,7 +8,7 @@ from attrs import frozen
 from provd.domain.checks import Check, Result, most_urgent_first
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId
-from provd.preflight.checks import cluster, identity, installation, quorum, workload
+from provd.preflight.checks import ceph, cluster, identity, installation, quorum, workload
 from provd.preflight.facts import Facts
 
 CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
@@ -22,7 +22,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     workload.ha,
     workload.maintenance,
     workload.replication,
-    workload.ceph,
+    ceph.osds,
     workload.storage,
     workload.backups,
     workload.settings,

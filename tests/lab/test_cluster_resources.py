@@ -98,15 +98,17 @@ async def test_changing_rules(lab: Lab) -> None:
 
 
 async def test_ceph(lab: Lab) -> None:
-    """Without Ceph there is a specific error. Otherwise the daemons of all nodes are listed."""
+    """A node without Ceph has a specific error. The others list the daemons of all nodes."""
     path = "/cluster/ceph/metadata"
     assert await get(lab, path) == (500, "binary not installed: /usr/bin/ceph-mon")
     with lab.cluster.edit() as state:
         state.ceph_nodes = ["pve2"]
+    assert await get(lab, path) == (500, "binary not installed: /usr/bin/ceph-mon")
+    with lab.cluster.edit() as state:
+        state.ceph_nodes = ["pve1", "pve2"]
     found = await get(lab, path)
-    assert [mon["hostname"] for mon in found["mon"].values()] == ["pve2"]
-    assert found["osd"] == [{"id": 0, "hostname": "pve2"}]
-    assert list(found["node"]) == ["pve2"]
+    assert [mon["hostname"] for mon in found["mon"].values()] == ["pve1", "pve2"]
+    assert [osd["hostname"] for osd in found["osd"]] == ["pve1", "pve2"]
 
 
 async def test_storages(lab: Lab) -> None:

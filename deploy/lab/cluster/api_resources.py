@@ -78,9 +78,7 @@ def delete_group(request: Request) -> None:
 
 def ceph_metadata(request: Request) -> Any:
     """One monitor, manager and OSD on every node that has Ceph."""
-    nodes = request.state.ceph_nodes
-    if not nodes:
-        raise ApiError(500, NO_CEPH)
+    nodes = _ceph_nodes(request, request.view.node)
     version = {"str": "19.2.3", "parts": ["19", "2", "3"]}
 
     def daemons() -> dict[str, Any]:
@@ -93,6 +91,25 @@ def ceph_metadata(request: Request) -> Any:
         "osd": [{"id": number, "hostname": name} for number, name in enumerate(nodes)],
         "node": {name: {"version": version, "buildcommit": "c92aebb2"} for name in nodes},
     }
+
+
+def ceph_services(request: Request) -> Any:
+    """The services of one kind in the whole cluster, as one node lists them."""
+    nodes, kind = _ceph_nodes(request, request.arguments["node"]), request.arguments["kind"]
+    if kind != "osd":
+        return [{"name": name, "host": name} for name in nodes if kind != "mds"]
+    hosts = [
+        {"type": "host", "name": name, "children": [{"type": "osd", "id": number, "host": name}]}
+        for number, name in enumerate(nodes)
+    ]
+    return {"root": {"leaf": 0, "children": [{"type": "root", "name": "default", "children": hosts}]}}
+
+
+def _ceph_nodes(request: Request, asked: str) -> list[str]:
+    """A node without Ceph's packages knows nothing about the others."""
+    if asked not in request.state.ceph_nodes:
+        raise ApiError(500, NO_CEPH)
+    return request.state.ceph_nodes
 
 
 def storages(request: Request) -> Any:

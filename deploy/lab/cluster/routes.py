@@ -60,6 +60,7 @@ ROUTES = (
     route("GET", "/nodes", "any", api_status.nodes),
     route("GET", f"{NODE}/version", "any", api_status.version),
     route("GET", f"{NODE}/disks/list", "Sys.Audit", api_status.disks),
+    route("GET", f"{NODE}/ceph/(?P<kind>mon|mgr|mds|osd)", "Sys.Audit", api_resources.ceph_services),
     route("POST", f"{NODE}/termproxy", "Sys.Console", web_shell.termproxy),
     route("GET", f"{NODE}/vncwebsocket", "Sys.Console", web_shell.vncwebsocket),
     route("GET", f"{NODE}/certificates/info", "any", api_status.certificate_info),

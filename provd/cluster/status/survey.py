@@ -16,6 +16,7 @@ from attrs import Factory, define
 from provd.cluster.api.member import Member
 from provd.cluster.api.responses import MemberRefused, parse
 from provd.cluster.status import survey_parse
+from provd.cluster.status.ceph_nodes import find_ceph_nodes
 from provd.domain.cluster.cluster import (
     Certificate,
     Cluster,
@@ -33,9 +34,6 @@ T = TypeVar("T")
 
 AT_ONCE = 3
 """Parallel requests to one member. Its API has three workers, which also serve others."""
-
-NO_CEPH = ("not initialized", "not installed")
-"""Messages of a member without Ceph, with status 500. Other errors mean that the state is unknown."""
 
 
 async def survey(member: Member) -> Survey:
@@ -60,7 +58,7 @@ async def survey(member: Member) -> Survey:
             "ha_rules": partial(read_ha_rules, member),
             "replication": partial(read_replication, member, guests or ()),
             "storages": partial(read_storages, member),
-            "ceph_nodes": partial(read_ceph_nodes, member),
+            "ceph_nodes": partial(find_ceph_nodes, member, status),
         }
         for field, work in works.items():
             nursery.start_soon(note, field, work)
@@ -74,12 +72,15 @@ async def survey(member: Member) -> Survey:
                     nursery.start_soon(read_release, read, node.name, releases)
     if found["ha_maintenance"] is not None:  # HA also keeps the requests of removed nodes
         found["ha_maintenance"] &= {node.name for node in status.nodes}
+    ceph = found.pop("ceph_nodes")
     return Survey(
         at=datetime.now(UTC),
         asked=f"{member.node_name} ({member.name.rpartition(':')[0]})",
         release=release,
         cluster=survey_parse.parse_cluster(status, configured, qdevice or (0, True)),
         guests=guests,
+        ceph_nodes=ceph.names if ceph is not None else None,
+        ceph_unread=ceph.unread if ceph is not None else {},
         certificates=tuple(certificates[name] for name in sorted(certificates)),
         releases=releases,
         unseen={field: str(failure) for field, failure in read.failures.items()},
@@ -193,16 +194,6 @@ async def read_ha_rules(member: Member) -> tuple[HaRule, ...]:
         if rules is None:
             raise
     return rules
-
-
-async def read_ceph_nodes(member: Member) -> frozenset[str]:
-    path = "/cluster/ceph/metadata"
-    try:
-        return survey_parse.parse_ceph_nodes(await member.get(path), asked(member, path))
-    except MemberRefused as exc:
-        if exc.status == 500 and any(word in str(exc) for word in NO_CEPH):
-            return frozenset()
-        raise
 
 
 async def read_certificate(read: Reader, node: str, listed: str, found: dict[str, Certificate]) -> None:

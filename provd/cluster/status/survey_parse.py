@@ -15,6 +15,7 @@ from attrs import frozen
 from provd.cluster.api.member import ClusterStatus, ConfigNode
 from provd.cluster.api.responses import parse, rows, unexpected
 from provd.domain.cluster.cluster import Cluster, Guest, HaRule, HaService, Node, ReplicationJob, Storage
+from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.machines.hardware import Disk
 
@@ -120,6 +121,8 @@ def parse_cluster(
     """Combines the online status with the configured votes and links. None without a cluster."""
     if status.name is None:
         return None
+    if not configured:
+        raise ClusterFailed(f"the cluster {status.name} did not report the votes of its members")
     by_name = {node.name: node for node in configured}
     nodes = []
     for seen in status.nodes:
@@ -300,18 +303,18 @@ def parse_storages(data: object, asked: str) -> tuple[Storage, ...]:
 def parse_ceph_nodes(data: object, asked: str) -> frozenset[str]:
     """The nodes with Ceph daemons, from `/cluster/ceph/metadata`."""
     metadata = _mapping(data, asked)
-    return frozenset(
-        parse(str, daemon["hostname"], asked)
-        for kind in ("mon", "mgr", "mds", "osd")
-        for daemon in _daemons(metadata.get(kind) or {}, asked)
-        if "hostname" in daemon
-    )
+    if not metadata.get("mon"):
+        raise unexpected(asked, "no monitor")
+    kinds = ("mon", "mgr", "mds", "osd")
+    return frozenset(host for kind in kinds for host in _ceph_hosts(metadata.get(kind) or {}, asked))
 
 
-def _daemons(data: object, asked: str) -> Iterator[Mapping[str, Any]]:
-    """A list or a mapping, depending on the release."""
-    for daemon in data if isinstance(data, list) else _mapping(data, asked).values():
-        yield _mapping(daemon, asked)
+def _ceph_hosts(data: object, asked: str) -> Iterator[str]:
+    """A service that Ceph has not heard from has its host only in its key, `NAME@HOST`."""
+    services = [("", one) for one in data] if isinstance(data, list) else _mapping(data, asked).items()
+    for key, service in services:
+        if host := _mapping(service, asked).get("hostname") or key.partition("@")[2]:
+            yield parse(str, host, asked).partition(".")[0]
 
 
 def parse_served_certificate(data: object, asked: str) -> tuple[str, datetime | None]:

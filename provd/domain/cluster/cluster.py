@@ -205,7 +205,9 @@ class Survey:
     replication: tuple[ReplicationJob, ...] | None
     storages: tuple[Storage, ...] | None
     ceph_nodes: frozenset[str] | None
-    """Nodes with a Ceph daemon; empty: no Ceph."""
+    """Nodes that are known to have a Ceph daemon."""
+    ceph_unread: Mapping[str, str] = MappingProxyType({})
+    """Nodes that may have one too, each with the reason why provd could not ask it."""
     certificates: tuple[Certificate, ...]
     releases: Mapping[str, str] = MappingProxyType({})
     """The release of each node that reported it."""
@@ -214,6 +216,19 @@ class Survey:
     """Those of `unseen` for which provd has no permission. Others may be readable in a minute."""
     expected_back: frozenset[str] = frozenset()
     """Nodes that running operations add, remove or keep offline."""
+
+    def runs_ceph(self, node: Node) -> bool:
+        return node.name.lower() in {name.lower() for name in self.ceph_nodes or ()}
+
+    def why_ceph_is_unknown(self, node: Node) -> str:
+        """Why `node` may have data of Ceph although it is not listed. Empty: it has none.
+
+        An offline node cannot be asked. It only counts if the cluster may have a storage on Ceph.
+        """
+        if self.ceph_nodes is None:
+            return self.unseen.get("ceph_nodes", "the cluster did not report it")
+        in_use = self.storages is None or any(one.kind in ("rbd", "cephfs") for one in self.storages)
+        return self.ceph_unread.get(node.name, "") if node.online or in_use else ""
 
     def with_back(self, names: Collection[str]) -> "Survey":
         """With the cluster from `Cluster.with_back`."""

@@ -1,10 +1,9 @@
-"""What a rebuild of a member would affect: guests, HA services, replication, Ceph, storage."""
+"""What a rebuild of a member would affect: guests, HA services, replication, storage."""
 
 from collections.abc import Collection, Sequence
 
 import attrs
 
-from provd.cluster.status.machine import CEPH
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.migration import Way
@@ -195,32 +194,6 @@ def replication(facts: Facts) -> Check | None:
         listed(jobs, 20),
         "Remove them first with `pvesr delete JOBID`, and wait until they are gone.",
     )
-
-
-def ceph(facts: Facts) -> Check | None:
-    if (survey := _of_member(facts)) is None:
-        return None
-    if survey.ceph_nodes is None:
-        return facts.unreadable("ceph", "provd could not read which nodes run Ceph.", "ceph_nodes")
-    nodes = listed(sorted(survey.ceph_nodes)) or "no node"
-    if any(facts.is_this_host(node) for node in survey.ceph_nodes):
-        lost = [device for device in facts.erased if CEPH in facts.contents.get(device, ())]
-        if lost or not facts.contents:
-            where = f"on {listed(lost)}" if lost else "if they are on the disks that will be erased"
-            return impossible(
-                "ceph",
-                f"{facts.name} runs Ceph: a rebuild would destroy its OSDs {where}.",
-                f"Ceph on {nodes}",
-                "Remove its OSDs, monitor, manager and metadata server from Ceph first, and wait until "
-                "Ceph is healthy.",
-            )
-        return blocked(
-            "ceph",
-            f"{facts.name} runs Ceph. provd keeps its OSDs, but this was not tested with OSDs on real disks.",
-            f"Ceph on {nodes}",
-            "Have a backup, read “Ceph” in deploy/docs/profile.md, and confirm with the host's name.",
-        )
-    return ok("ceph", f"{facts.name} does not run Ceph.", f"Ceph on {nodes}")
 
 
 def backups(facts: Facts) -> Check | None:
