@@ -12,6 +12,7 @@ key_line=@KEY_LINE@
 key_body=@KEY_BODY@
 gpu=@GPU@
 default_hostname=@HOSTNAME@
+network_entries=@NETWORK_ENTRIES@
 
 root="${PROVD_ROOT:-}"
 stored="$root/var/lib/proxmox-first-boot/proxmox-first-boot"
@@ -61,22 +62,47 @@ let_provd_in() {
     } | replace "$keys" && chmod 0600 "$keys"
 }
 
+# --- the UEFI boot order --------------------------------------------------------------------------
+
+# The installer has put its own entry first, so the machine would never ask provd again. $network_entries were first
+# before the installation. Firmware can drop an entry, or give its number to a disk.
+restore_boot_order() {
+    [ -n "$network_entries" ] || return 0
+    listing="$(system efibootmgr -v)" || return 1
+    order="$(printf '%s\n' "$listing" | sed -n 's/^BootOrder: //p')"
+    first='' rest=''
+    for entry in $(printf '%s' "$order" | tr , ' '); do
+        if printf '%s\n' "$network_entries" | grep -qw "$entry" &&
+            printf '%s\n' "$listing" | grep -a "^Boot$entry" | grep -qvE '(HD|NVMe|Sata)\('; then
+            first="$first,$entry"
+        else
+            rest="$rest,$entry"
+        fi
+    done
+    [ -n "$first" ] || return 1
+    # Otherwise each update of GRUB or shim puts the disk first again.
+    echo 'grub-efi-amd64 grub2/update_nvram boolean false' | system debconf-set-selections ||
+        say "cannot keep updates of GRUB from changing the boot order"
+    [ "${first#,}$rest" = "$order" ] || system efibootmgr -q -o "${first#,}$rest"
+}
+
 # --- the kernel's command line -------------------------------------------------------------------
 
 boot_loader_changed=no
 
 # The installer copies its kernel command line to the new system. Remove initrd=, which names a file that does
-# not exist there.
-forget_initrd() {
+# not exist there, and the word vmlinuz, which iPXE adds on UEFI.
+forget_boot_files() {
     for file in "$root/etc/kernel/cmdline" "$root/etc/default/grub" "$root"/etc/default/grub.d/*.cfg; do
         [ -f "$file" ] || continue
         sed -E '/^[[:blank:]]*#/!{
             :again
             s/(^|[[:blank:]"'\''])initrd=[^[:blank:]"'\'']*[[:blank:]]*/\1/
+            s/(^|[[:blank:]"'\''])vmlinuz([[:blank:]]+|(["'\''])|$)/\1\3/
             t again
         }' "$file" >"$file.provd-sed"
         if [ -s "$file.provd-sed" ] && ! cmp -s "$file" "$file.provd-sed"; then
-            replace "$file" <"$file.provd-sed" && boot_loader_changed=yes && say "removed initrd= from $file"
+            replace "$file" <"$file.provd-sed" && boot_loader_changed=yes && say "cleaned up $file"
         fi
         rm -f "$file.provd-sed"
     done
@@ -286,7 +312,8 @@ phone_home() {
 }
 
 let_provd_in || say "cannot add provd's SSH key"
-forget_initrd
+restore_boot_order || say "cannot make network boot first in the UEFI boot order again"
+forget_boot_files
 [ "$gpu" = yes ] && prepare_gpu
 refresh_boot_loader
 ask_for_restart

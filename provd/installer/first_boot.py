@@ -5,7 +5,7 @@ placeholder in the template is replaced by one quoted shell word.
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from datetime import UTC, datetime
 from importlib.resources import files
 from shlex import quote
@@ -40,10 +40,12 @@ def build_first_boot_script(
     key_expires: datetime,
     gpu: bool,
     hostname: str,
+    network_entries: Sequence[int] = (),
 ) -> bytes:
     """Build the POSIX shell script. It must be smaller than 1 MiB: the installer truncates it.
 
-    The host accepts the public key until `key_expires` (with time zone). Raises `Invalid`.
+    The host accepts the public key until `key_expires` (with time zone). `network_entries` are the numbers
+    of the UEFI boot entries that become first again. Raises `Invalid`.
     """
     if _TOKEN.fullmatch(token.reveal()) is None:
         raise Invalid("the machine token is not a valid bearer token", "token")
@@ -60,6 +62,7 @@ def build_first_boot_script(
             "KEY_BODY": key_line.split()[1],
             "GPU": "yes" if gpu else "no",
             "HOSTNAME": parse_hostname(hostname),
+            "NETWORK_ENTRIES": " ".join(f"{entry:04X}" for entry in network_entries),
         },
     )
     return script.encode()

@@ -117,7 +117,7 @@ class Node:
         path.chmod(mode)
         return path
 
-    def install(self, url: str, *, gpu: bool = False) -> None:
+    def install(self, url: str, *, gpu: bool = False, network_entries: tuple[int, ...] = ()) -> None:
         script = build_first_boot_script(
             phone_home_url=url,
             token=TOKEN,
@@ -125,6 +125,7 @@ class Node:
             key_expires=EXPIRES,
             gpu=gpu,
             hostname="nuc1",
+            network_entries=network_entries,
         )
         self.write(STORED, script.decode(), 0o700)
 
@@ -320,10 +321,13 @@ async def test_gpu(node: Node, home: Home, cpu: str, words: str) -> None:
         ("A='b initrd=a'\n", "A='b '\n"),
         ("# initrd=a\nB=rdinitrd=a\n", "# initrd=a\nB=rdinitrd=a\n"),
         ("root=x noinitrd myinitrd=a\n", "root=x noinitrd myinitrd=a\n"),
+        ('A="$A vmlinuz initrd=live.img nomodeset"', 'A="$A nomodeset"'),
+        ('A="$A vmlinuz"\nroot=x vmlinuz\n', 'A="$A "\nroot=x \n'),
+        ("a=vmlinuz /vmlinuz vmlinuz.b=1\n", "a=vmlinuz /vmlinuz vmlinuz.b=1\n"),
         ("initrd=a", "initrd=a"),  # nothing would be left: better not
     ],
 )
-async def test_removes_initrd_options(node: Node, home: Home, before: str, after: str) -> None:
+async def test_removes_the_files_of_the_network_boot(node: Node, home: Home, before: str, after: str) -> None:
     """At any position. Other options and the file mode do not change."""
     for name in ("etc/default/grub.d/installer.cfg", "etc/kernel/cmdline"):
         (node.root / name).unlink()
@@ -334,6 +338,38 @@ async def test_removes_initrd_options(node: Node, home: Home, before: str, after
     assert path.stat().st_mode & 0o777 == 0o640
     assert bool(node.calls()) == (before != after)
     assert [p.name for p in path.parent.iterdir() if p.is_file()] == ["grub"]
+
+
+EFIBOOTMGR = """\
+#!/bin/sh
+[ "$1" = -v ] || { echo "$3" >"$PROVD_ROOT/order"; exit; }
+echo "BootOrder: $(cat "$PROVD_ROOT/order")
+Boot0001* UEFI Disk\tPciRoot(0x0)/Pci(0x4,0x0)/NVMe(0x1,00-00-00-00-00-00-00-00)
+Boot0002* PXE Device 1\tVenHw(3a191845-5f86-4e78-8fce-c4cff59f9daa)
+Boot0005* proxmox\tHD(2,GPT,5c4cf4a0-0c1a-4cf3-9f4f-0d2f0a3a4b5c,0x800,0x200000)
+Boot000A* UEFI PXEv4\tPciRoot(0x0)/Pci(0x3,0x0)/MAC(1c697aaabbcc,1)/IPv4(0.0.0.0,0,DHCP)"
+"""
+
+
+@pytest.mark.parametrize(
+    ("were_first", "order"),
+    [
+        ((0xA,), "000A,0005,0002,0001"),
+        ((0xA, 2), "000A,0002,0005,0001"),
+        ((), "0005,000A,0002,0001"),
+        ((1, 7), "0005,000A,0002,0001"),  # now a disk, and gone
+    ],
+)
+async def test_makes_network_boot_first_only_if_it_was(node, home, were_first, order):
+    node.write("usr/bin/efibootmgr", EFIBOOTMGR, 0o755)
+    node.write("usr/bin/debconf-set-selections", '#!/bin/sh\ncat >"$PROVD_ROOT/debconf"\n', 0o755)
+    node.write("debconf", "")
+    node.write("order", "0005,000A,0002,0001")
+    node.install(home.url, network_entries=were_first)
+    await node.boot()
+    assert node.read("order").strip() == order
+    assert ("grub2/update_nvram boolean false" in node.read("debconf")) == order.startswith("000A")
+    assert len(home.requests) == 1
 
 
 async def test_works_on_a_minimal_system(node: Node, home: Home) -> None:
