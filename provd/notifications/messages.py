@@ -71,6 +71,10 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
     name = operation.hostname if operation is not None else line.hostname
     text = line.message
     match topic:
+        case Topic.READY if line.event == Event.CLUSTER_RENEWAL_DONE:
+            title = "The cluster was renewed"
+        case Topic.ATTENTION if line.event == Event.CLUSTER_RENEWAL_PAUSED:
+            title = "The renewal of the cluster is paused"
         case Topic.READY if operation is not None and operation.finished_at is not None:
             title = RESULTS.get(operation.kind, "{} is ready").format(name)
             took = duration((operation.finished_at - operation.started_at).total_seconds())
@@ -84,9 +88,11 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
         case Topic.CERTIFICATE:
             title = "A certificate expires soon"
         case _:
-            title = f"{name} needs attention"
+            title = f"{name or 'provd'} needs attention"
     if operation is not None and topic is not Topic.HARDWARE:  # which the host's page shows
         path = f"/ops/{operation.id}"
+    elif line.event in (Event.CLUSTER_RENEWAL_DONE, Event.CLUSTER_RENEWAL_PAUSED):
+        path = "/cluster"
     else:
         path = f"/hosts/{line.host_id}" if line.host_id is not None else ""
     return News(

@@ -136,3 +136,15 @@ def test_reports_certificates_that_were_not_renewed_in_time() -> None:
     own, pve1 = expiring(NOW + timedelta(days=3), members, NOW)
     assert own.startswith("the HTTPS certificate of provd expires on 2026-12-20")
     assert pve1.startswith("the certificate of cluster member pve1 expires on 2026-12-28")
+
+
+@pytest.mark.parametrize(
+    ("event", "title"),
+    [
+        (Event.CLUSTER_RENEWAL_DONE, "The cluster was renewed"),
+        (Event.CLUSTER_RENEWAL_PAUSED, "The renewal of the cluster is paused"),
+    ],
+)
+def test_a_renewal_has_its_own_titles(event, title):
+    one = news_of(Activity(id=1, at=NOW, event=event, message="text"), None, URL)
+    assert (one.title, one.url) == (title, f"{URL}/cluster")

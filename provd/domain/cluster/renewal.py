@@ -61,6 +61,18 @@ class Turn:
     hostname: str
     operation: Operation | None = None
     """Its last rebuild since the renewal started. None: it still waits."""
+    failed_steps: tuple[str, ...] = ()
+    """What failed without failing that rebuild. Empty once the operator has accepted it."""
+
+    @property
+    def problem(self) -> str:
+        """Why the next member must wait although this one is done. Empty: it need not."""
+        if not self.done or not self.failed_steps:
+            return ""
+        return (
+            f"{self.hostname} was rebuilt, but these steps failed: {', '.join(self.failed_steps)}. "
+            "Correct that before you resume"
+        )
 
     @property
     def done(self) -> bool:
@@ -127,7 +139,10 @@ def next_step(renewal: Renewal, at: datetime) -> Rebuild | Wait | Pause | Finish
     if (current := renewal.current) is not None and current.operation is not None:
         if current.running:
             return Wait()
-        return Pause(f"the {current.operation.kind} of {current.hostname} {current.operation.outcome}")
+        ended = "was cancelled" if current.operation.outcome is Outcome.CANCELLED else "failed"
+        return Pause(f"the {current.operation.kind} of {current.hostname} {ended}")
+    if problem := next((turn.problem for turn in renewal.turns if turn.problem), ""):
+        return Pause(problem)
     if not renewal.waiting:
         return Finish()
     if renewal.window is not None and not renewal.window.includes(at):

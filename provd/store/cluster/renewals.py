@@ -3,12 +3,16 @@
 from collections.abc import Sequence
 from datetime import datetime
 
+from provd.domain.activity import Event
 from provd.domain.cluster.renewal import Renewal, Turn, Window
 from provd.domain.errors import Conflict
-from provd.domain.hosts import HostId
-from provd.domain.operations import Kind
-from provd.store import hosts, operations
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.operations import Kind, Outcome
+from provd.store import activity, hosts, operations, profile_steps
 from provd.store.database import Db, moment, optional_moment, timestamp
+
+FAILURES = {Event.MAINTENANCE_REMAINS: "end of HA maintenance", Event.GUEST_STAYS: "return of the guests"}
+"""The steps outside the profile that can fail in a successful rebuild, by the event that reports it."""
 
 
 def start(
@@ -28,7 +32,8 @@ def start(
         (started_by, timestamp(at), restart_guests, str(window or "")),
     )
     db.executemany(
-        "INSERT INTO renewal_hosts SELECT ?, ?, ?, coalesce(max(id), 0) FROM operations",
+        "INSERT INTO renewal_hosts (renewal_id, position, host_id, since_operation)"
+        " SELECT ?, ?, ?, coalesce(max(id), 0) FROM operations",
         [(cursor.lastrowid, position, host_id) for position, host_id in enumerate(host_ids)],
     )
 
@@ -50,7 +55,7 @@ def latest(db: Db) -> Renewal | None:
 
 def _turns(db: Db, renewal_id: int) -> list[Turn]:
     rows = db.execute(
-        """SELECT host_id,
+        """SELECT host_id, accepted_operation,
                   (SELECT max(id) FROM operations
                     WHERE host_id = one.host_id AND id > since_operation AND kind IN (?, ?)) AS operation_id
              FROM renewal_hosts AS one WHERE renewal_id = ? ORDER BY position""",
@@ -61,9 +66,20 @@ def _turns(db: Db, renewal_id: int) -> list[Turn]:
             host_id=HostId(row["host_id"]),
             hostname=hosts.get(db, HostId(row["host_id"])).hostname,
             operation=operations.get(db, row["operation_id"]) if row["operation_id"] else None,
+            failed_steps=()
+            if row["operation_id"] in (None, row["accepted_operation"])
+            else _failed_steps(db, row["operation_id"]),
         )
         for row in rows
     ]
+
+
+def _failed_steps(db: Db, operation_id: OperationId) -> tuple[str, ...]:
+    failed = [step.title for step in profile_steps.of(db, operation_id) if step.outcome is Outcome.FAILED]
+    failed += [title for event, title in FAILURES.items() if activity.has_in(db, operation_id, [event])]
+    if operations.get(db, operation_id).reason.cause:  # Its last step was broken off.
+        failed.append(FAILURES[Event.GUEST_STAYS])
+    return tuple(dict.fromkeys(failed))
 
 
 def pause(db: Db, reason: str) -> None:
@@ -71,9 +87,19 @@ def pause(db: Db, reason: str) -> None:
 
 
 def resume(db: Db) -> None:
-    """Failed and cancelled rebuilds no longer count, so their hosts wait again."""
+    """Failed and cancelled rebuilds no longer count, so their hosts wait again.
+
+    Failed steps are accepted only if they were the reason for this pause, so that the operator has seen them.
+    """
     renewal = latest(db)
-    for turn in renewal.turns if renewal is not None else ():
+    if renewal is None:
+        return
+    for turn in renewal.turns:
+        if turn.operation is not None and turn.problem and turn.problem == renewal.paused:
+            db.execute(
+                "UPDATE renewal_hosts SET accepted_operation = ? WHERE host_id = ?",
+                (turn.operation.id, turn.host_id),
+            )
         if turn.operation is not None and not turn.done and not turn.running:
             db.execute(
                 "UPDATE renewal_hosts SET since_operation = ? WHERE host_id = ? AND renewal_id ="

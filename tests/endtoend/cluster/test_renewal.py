@@ -42,7 +42,7 @@ async def test_three_members_are_renewed(tmp_path: Path) -> None:
         second = (await world.host(hosts[1]))["operation_id"]
         await world.call("POST", f"/api/operations/{second}/cancel")
         paused = await until(world, "paused")
-        assert paused["paused"] == "the rebuild of pve3 cancelled"
+        assert paused["paused"] == "the rebuild of pve3 was cancelled"
         assert [one["state"] for one in paused["hosts"]] == ["done", "cancelled", "waiting"]
         await world.call("POST", f"{RENEWAL}/resume")
         await until(world, "ended_at")
