@@ -44,6 +44,8 @@ from provd.system.ssh import Completed, Session, connect
 LOGIN_SECONDS = 10.0
 """Time limit for the SSH login on one member, before the next one is tried."""
 
+NO_KEY = "provd has no SSH key to the cluster: set credentials.cluster_ssh_key_file"
+
 PIECE = 512 << 10
 """Bytes. The output of one command is limited."""
 READ_PIECE = """\
@@ -163,14 +165,22 @@ class ClusterAdmin:
 
     async def expect_votes(self, votes: int, *, avoid: str, password: Secret | None = None) -> None:
         """Lower the expected votes. Only safe while no other partition of the cluster can be running."""
-        command = leave_commands.expected_command(votes)
-        if self.key is not None or password is None:
-            await self.run(command, avoid=avoid)
-            return
+        await self.run_in_any_shell(leave_commands.expected_command(votes), avoid=avoid, password=password)
+
+    async def uses_ha(self, password: Secret | None, *, avoid: str) -> bool:
+        return bool(await read_ha_services(await self._connection.member(password, avoid={avoid})))
+
+    async def run_in_any_shell(self, command: str, *, avoid: str, password: Secret | None) -> Completed:
+        """Like `run`. Without an SSH key it uses the web shell, with the limits of `run_as_root`."""
+        if self.key is not None:
+            return await self.run(command, avoid=avoid)
         member = await self._connection.member(password, avoid={avoid})
+        if not member.is_root:
+            raise ClusterFailed(NO_KEY)
         done = await run_as_root(member, command)
         if done.exit_status != 0:
             raise _refused(member.name, "the command", done)
+        return done
 
     async def run(self, command: str, *, avoid: str = "") -> Completed:
         """On any member except `avoid`. Raises `ClusterFailed`, also if the command fails."""
@@ -222,7 +232,7 @@ class ClusterAdmin:
     async def _shell(self, *, avoid: str = "") -> AsyncIterator[tuple[str, Session]]:
         """A root session on any member that accepts the key, and its name. Raises `ClusterFailed`."""
         if self.key is None:
-            raise ClusterFailed("provd has no SSH key to the cluster: set credentials.cluster_ssh_key_file")
+            raise ClusterFailed(NO_KEY)
         async with AsyncExitStack() as stack:
             entered = await self._enter(stack, self.key, avoid)
             try:

@@ -23,6 +23,7 @@ from deploy.lab.cluster.membership import (
     link_numbers,
     lock_failure,
 )
+from deploy.lab.cluster.network import management_address
 from deploy.lab.cluster.options import LINKS, SHARED, integer, ip, link_address, node_name, text
 from deploy.lab.cluster.request import Request, fail_parameters
 from deploy.lab.cluster.services import kill_node, remove_node
@@ -67,7 +68,7 @@ def join_info(request: Request) -> Any:
             served = served_certificate.served_fingerprint(request.view.pve, name)
         except FileNotFoundError:
             raise ApiError(500, f"'/etc/pve/nodes/{name}/pve-ssl.pem' does not exist!") from None
-        entries.append({**_entry(name, node), "pve_addr": node.ring0_addr, "pve_fp": served})
+        entries.append({**_entry(name, node), "pve_addr": management_address(node), "pve_fp": served})
     digest = hashlib.sha1(corosync_conf(state).encode(), usedforsecurity=False).hexdigest()
     return {
         "config_digest": digest,

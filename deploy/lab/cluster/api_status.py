@@ -7,6 +7,7 @@ from pathlib import Path
 from typing import Any
 
 from deploy.lab.cluster import certificates, ha, migration, served_certificate
+from deploy.lab.cluster.network import management_address
 from deploy.lab.cluster.request import Request, fail_parameters
 from deploy.lab.cluster.state import PROFILES, ClusterNode, Guest
 from deploy.lab.cluster.tasks import Upid, exit_status
@@ -42,7 +43,7 @@ def cluster_status(request: Request) -> Any:
                 "id": f"node/{name}",
                 "name": name,
                 "nodeid": node.nodeid,
-                **({"ip": node.ring0_addr} if node.seen else {}),
+                **({"ip": management_address(node)} if node.seen else {}),
                 "local": int(name == request.view.node),
                 "online": int(node.online),
                 "level": "",

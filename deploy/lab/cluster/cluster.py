@@ -17,6 +17,7 @@ from deploy.lab.cluster.history import Moment
 from deploy.lab.cluster.locked_file import exclusive, read_document, replace_file, write_document
 from deploy.lab.cluster.machine import Machine, install_pve_tools
 from deploy.lab.cluster.membership import corosync_conf
+from deploy.lab.cluster.network import management_address
 from deploy.lab.cluster.state import ClusterNode, ClusterState, Guest
 
 
@@ -163,7 +164,7 @@ class Cluster:
         from deploy.lab.cluster import certificates
 
         with self.edit() as state:
-            certificates.issue_leaf(self.pve, name, state.nodes[name].ring0_addr, days=days)
+            certificates.issue_leaf(self.pve, name, management_address(state.nodes[name]), days=days)
             state.nodes[name].cert_changed_at = time.time()
 
     def authorize(self, line: str) -> None:
@@ -194,11 +195,12 @@ class Cluster:
         if state.name is not None:
             content = corosync_conf(state).encode()
             replace_file(self.pve / "corosync.conf", content)
-            for node in state.nodes.values():
+            for name, node in state.nodes.items():
                 if node.root is not None:
                     machine = Machine(Path(node.root))
                     if node.online:
                         machine.replicate(content)
+                        _show_watchdog(machine, active=name in history.watched_nodes(state))
                     _show_quorum(machine, quorate=node.online and state.quorate)
         for name, node in state.nodes.items():
             directory = self.pve / "nodes" / name
@@ -214,8 +216,16 @@ class Cluster:
             else:
                 from deploy.lab.cluster import certificates
 
-                certificates.issue_foreign_leaf(self.pve, name, node.ring0_addr)
+                certificates.issue_foreign_leaf(self.pve, name, management_address(node))
                 os.close(os.open(marker, os.O_CREAT | os.O_WRONLY))
+
+
+def _show_watchdog(machine: Machine, *, active: bool) -> None:
+    marker = machine.path("/run/watchdog-mux.active")
+    if active:
+        marker.mkdir(parents=True, exist_ok=True)
+    elif marker.exists():
+        marker.rmdir()
 
 
 def _show_quorum(machine: Machine, *, quorate: bool) -> None:

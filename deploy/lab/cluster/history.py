@@ -5,13 +5,16 @@ and that members changed one at a time.
 """
 
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any
 
-from attrs import asdict, evolve, frozen
+from attrs import asdict, evolve, field, frozen
 
 from deploy.lab.cluster.state import ClusterState
+
+WATCHDOG_SECONDS = 50
+"""It expires 60 s after its last update, which can be 10 s before quorum is lost (pve-ha-manager)."""
 
 ONLINE, OFFLINE = "online", "offline"
 ENTERED = "entered"
@@ -30,6 +33,7 @@ class Moment:
     nodes: Mapping[str, str]  # name to `online`, `offline` or `entered`
     down: tuple[str, ...] = ()  # guests that should run, but whose node is offline or removed: `100 on pve1`
     stopped: tuple[int, ...] = ()  # guests that were shut down
+    watched: tuple[str, ...] = field(default=(), eq=False)  # nodes with an active watchdog
 
     @property
     def entering(self) -> frozenset[str]:
@@ -56,7 +60,24 @@ def moment_of(state: ClusterState, now: float) -> Moment:
             if guest.status == "running" and not ((node := state.nodes.get(guest.node)) and node.online)
         ),
         stopped=tuple(guest.vmid for guest in state.guests if guest.status == "stopped"),
+        watched=watched_nodes(state),
     )
+
+
+def watched_nodes(state: ClusterState) -> tuple[str, ...]:
+    """The running nodes with an HA service. They update their watchdog only while they have quorum."""
+    busy = {resource.node for resource in state.ha_resources}
+    return tuple(name for name, node in state.nodes.items() if node.online and name in busy)
+
+
+def watchdog_resets(moments: Sequence[Moment], until: float) -> set[str]:
+    """The nodes whose watchdog expires by the Unix time `until`, if nothing changes any more."""
+    reset: set[str] = set()
+    starving: dict[str, float] = {}
+    for moment in [*moments, evolve(moments[-1], time=until)]:
+        reset |= {name for name, since in starving.items() if moment.time - since > WATCHDOG_SECONDS}
+        starving = {name: starving.get(name, moment.time) for name in moment.watched if not moment.quorate}
+    return reset
 
 
 def record(log: Path, before: Moment, after: Moment) -> None:
@@ -73,8 +94,8 @@ def read(log: Path) -> list[Moment]:
     if not log.exists():
         return []
     lines: list[dict[str, Any]] = [json.loads(line) for line in log.read_text().splitlines()]
-    lists = ("what", "down", "stopped")
-    return [Moment(**line | {name: tuple(line[name]) for name in lists}) for line in lines]
+    lists = ("what", "down", "stopped", "watched")
+    return [Moment(**line | {name: tuple(line.get(name, ())) for name in lists}) for line in lines]
 
 
 def _differences(before: Moment, after: Moment) -> tuple[str, ...]:

@@ -26,6 +26,7 @@ from attrs import evolve
 from deploy.lab.cluster import served_certificate
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.machine import Machine
+from deploy.lab.cluster.network import management_address
 from deploy.lab.cluster.request import PMXCFS_DOWN, View, fail_parameters
 from deploy.lab.cluster.routes import answer
 from deploy.lab.cluster.state import ClusterNode, ClusterState
@@ -91,7 +92,7 @@ class Server:
     def ip(self) -> str:
         if self._root is not None:
             return Machine(self._root).read().ip
-        return self._cluster.read().nodes[self._node].ring0_addr
+        return management_address(self._cluster.read().nodes[self._node])
 
     def is_member(self) -> bool:
         """Whether it has ever joined. It may have been removed since."""

@@ -1,4 +1,4 @@
-"""`ifreload` and `ip` of a simulated machine. Its interfaces exist only as directories in /sys/class/net."""
+"""The network of a simulated machine. Its interfaces exist only as directories in /sys/class/net."""
 
 import os
 import re
@@ -6,10 +6,11 @@ import signal
 import sys
 from collections.abc import Mapping
 from contextlib import suppress
-from ipaddress import ip_interface
+from ipaddress import ip_address, ip_interface
 from pathlib import Path
 
 from deploy.lab.cluster.machine import Machine
+from deploy.lab.cluster.state import ClusterNode, ClusterState
 
 Interfaces = Mapping[str, Mapping[str, str]]
 
@@ -45,6 +46,46 @@ def ip(machine: Machine, words: list[str]) -> int:
     for address in (own.ip, *own.addresses):
         print(f"2: vmbr0    inet {address}/24 scope global vmbr0\\       valid_lft forever")
     return 0
+
+
+def getent(machine: Machine, words: list[str]) -> int:
+    """`getent ahosts NAME`, without DNS."""
+    address = resolve(machine, words[-1])
+    if address is None:
+        return 2
+    print(f"{address:15} STREAM {words[-1]}")
+    return 0
+
+
+def resolve(machine: Machine, name: str) -> str | None:
+    with suppress(ValueError):
+        return str(ip_address(name))
+    hosts = machine.path("/etc/hosts")
+    lines = map(str.split, hosts.read_text().splitlines() if hosts.exists() else ())
+    return next((words[0] for words in lines if name in words[1:]), None)
+
+
+def management_address(node: ClusterNode) -> str:
+    """The address of its host name, which need not be on a corosync link."""
+    with suppress(FileNotFoundError):  # Its disk may be erased.
+        if node.root is not None:
+            return Machine(Path(node.root)).read().ip
+    return node.ring0_addr
+
+
+def reaches_members(machine: Machine, state: ClusterState) -> bool:
+    """Whether one of its corosync links works. All networks are /24, and only management is routed."""
+    own = machine.read()
+    for number, text in state.nodes[own.hostname].links.items():
+        address = resolve(machine, text)
+        for name, node in state.nodes.items():
+            peer = resolve(machine, node.links.get(number, ""))
+            if name == own.hostname or peer is None or address not in (own.ip, *own.addresses):
+                continue
+            is_routed = address == own.ip and peer == management_address(node)
+            if is_routed or ip_address(peer) in ip_interface(f"{address}/24").network:
+                return True
+    return False
 
 
 def _read(file: Path) -> Interfaces:

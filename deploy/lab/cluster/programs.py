@@ -7,9 +7,9 @@ from pathlib import Path
 from deploy.lab.cluster import ceph, guests, pvecm
 from deploy.lab.cluster.ha_manager import ha_manager
 from deploy.lab.cluster.machine import Machine
-from deploy.lab.cluster.network import ifreload, ip
+from deploy.lab.cluster.network import getent, ifreload, ip
 from deploy.lab.cluster.pveum import pveum
-from deploy.lab.cluster.services import cluster_of
+from deploy.lab.cluster.services import cluster_of, meet_members
 from deploy.lab.cluster.status import Partition, links, membership, quorum_information
 from deploy.lab.cluster.systemctl import systemctl
 
@@ -21,6 +21,7 @@ def main(root: Path, program: str, *words: str) -> int:
 
 def quorumtool(machine: Machine, words: list[str]) -> int:
     """`-s` prints the status. All other options print the list of members."""
+    meet_members(machine)  # A newcomer may have got no connection until now.
     if not machine.read().corosync:
         sys.stderr.write("Cannot initialize CMAP service\n")
         return 1
@@ -46,6 +47,7 @@ PROGRAMS: dict[str, Callable[[Machine, list[str]], int]] = {
     "ceph-volume": ceph.ceph_volume,
     "corosync-cfgtool": cfgtool,
     "corosync-quorumtool": quorumtool,
+    "getent": getent,
     "ha-manager": ha_manager,
     "ifreload": ifreload,
     "ip": ip,

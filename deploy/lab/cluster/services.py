@@ -5,6 +5,7 @@ The machine's file has its running services, the cluster's file its online nodes
 
 import math
 import os
+import re
 import shutil
 import time
 from pathlib import Path
@@ -13,6 +14,7 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.locked_file import exclusive, replace_file
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.membership import Refused, config_version_of, delete_node
+from deploy.lab.cluster.network import reaches_members, resolve
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 
 UNITS = ("corosync", "pve-cluster", "pve-ha-crm", "pve-ha-lrm", "pvedaemon", "pveproxy")
@@ -93,6 +95,8 @@ def start_corosync(machine: Machine) -> bool:
     cluster = cluster_of(machine).read()
     if not key.exists() or (cluster.faults.corosync_fails and entry_of(machine, cluster) is None):
         return _fail_corosync(machine)
+    if not all(resolve(machine, name) for name in re.findall(r"ring\d_addr: (\S+)", conf.read_text())):
+        return _fail_corosync(machine)
     with machine.edit() as own:
         own.corosync = True
         own.failed_units = [unit for unit in own.failed_units if unit != "corosync"]
@@ -112,7 +116,7 @@ def meet_members(machine: Machine) -> bool:
     with cluster.edit() as state:
         node = state.nodes.get(own.hostname)
         is_newcomer = node is not None and node.root is None
-        if is_newcomer and state.faults.udp_blocked:
+        if is_newcomer and (state.faults.udp_blocked or not reaches_members(machine, state)):
             return True
         if is_newcomer and state.faults.config_bump_between:  # by another change
             state.faults.config_bump_between = False
@@ -128,6 +132,7 @@ def meet_members(machine: Machine) -> bool:
                 changed.joined = True
         if node.root == str(machine.root):
             node.online = node.seen = True
+            state.expected_votes = max(state.expected_votes, state.online_votes)
     if entry_of(machine, cluster.read()) is not None and own.pve_cluster and not machine.sees_cluster:
         machine.mount_cluster(cluster.pve)
     return True

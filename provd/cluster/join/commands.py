@@ -20,6 +20,10 @@ NOT_STARTED, RUNNING = 3, 0
 WAITING_FOR_QUORUM = "waiting for quorum"
 JOINED = "joined"
 
+SYNC_SECONDS = 30
+"""How long a host that votes may wait for the cluster's /etc/pve before it stops its corosync. No member can
+write there during the transfer, so one that hangs would let their HA watchdogs expire."""
+
 
 # On a member. The key comes last: what a failed command printed is part of the error.
 _ADDNODE = """\
@@ -58,7 +62,16 @@ echo "$conf" | base64 -d >"$r/etc/corosync/corosync.conf"
 (umask 277 && echo "$key" | base64 -d >"$r/etc/corosync/authkey")
 systemctl start corosync pve-cluster || fail "corosync did not start, see \\`journalctl -u corosync\\`"
 echo "{WAITING_FOR_QUORUM}"
-until LC_ALL=C pvecm status 2>&1 | grep -q '^Quorate: *Yes' && [ -e "$r/etc/pve/pve-root-ca.pem" ]; do
+since=
+while :; do
+    if LC_ALL=C timeout 5 corosync-quorumtool -s 2>&1 | grep -q '^Quorate: *Yes'; then
+        timeout -s KILL 5 test -e "$r/etc/pve/pve-root-ca.pem" && break
+        since="${{since:-$(date +%s)}}"
+    fi
+    if [ -n "$since" ] && [ $(($(date +%s) - since)) -ge "$2" ]; then
+        systemctl stop corosync
+        fail "corosync connected, but /etc/pve did not arrive within $2 s: check the MTU of its links"
+    fi
     systemctl -q is-active corosync || fail "corosync stopped, see \\`journalctl -u corosync\\`"
     sleep 1
 done
@@ -69,7 +82,7 @@ _START = f"""\
 r="${{PROVD_ROOT:-}}" d="${{PROVD_ROOT:-}}/run/$1"
 IFS= read -r conf && IFS= read -r key && mkdir "$d" || exit
 cd /
-printf '%s\\n' "$conf" "$key" | setsid sh -c {quote(_JOIN)} provd-join "$r" >"$d/log" 2>&1 &
+printf '%s\\n' "$conf" "$key" | setsid sh -c {quote(_JOIN)} provd-join "$r" "$2" >"$d/log" 2>&1 &
 echo $! >"$d/pid"
 """
 
@@ -122,9 +135,9 @@ def check_command(addresses: Iterable[IPAddress]) -> str:
     return shell(_CHECK, *map(str, addresses))
 
 
-def start_command(operation_id: OperationId) -> str:
+def start_command(operation_id: OperationId, sync_seconds: int = SYNC_SECONDS) -> str:
     """Start to join, with `start_input` on standard input. Exit status 0: it runs."""
-    return shell(_START, _directory(operation_id))
+    return shell(_START, _directory(operation_id), str(sync_seconds))
 
 
 def start_input(files: CorosyncFiles) -> bytes:

@@ -17,16 +17,20 @@ import trio
 from provd.cluster.api.member import CertificateChanged, CorosyncFiles, LoginRefused
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.join import commands
+from provd.cluster.join.addresses import add_names, read_addresses, resolve_names
+from provd.cluster.join.quorum_guard import guard_quorum
 from provd.cluster.join.rules import fit_links, leftovers, membership_problem, obstacle
 from provd.cluster.leave.remove_node import ManualStepNeeded, remove_node
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
 from provd.cluster.ssh.host import HostSsh
 from provd.domain.activity import Event
+from provd.domain.cluster.links import HostAddress, host_addresses
 from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import Fact, State
 from provd.domain.text.untrusted_json import one_line
+from provd.store import activity
 from provd.store.host_changes import Change
 from provd.system.ssh import AuthRefused, Session
 
@@ -70,7 +74,7 @@ class ClusterJoin:
     async def run(self, context: OperationContext, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
         """Return when another member confirms the host as a member. The caller sets the deadline.
 
-        `links` are the host's addresses for further corosync links. Raises `ClusterFailed`.
+        `links` are the addresses that the operator has chosen for corosync. Raises `ClusterFailed`.
         """
         files: CorosyncFiles | None = None
 
@@ -78,8 +82,8 @@ class ClusterJoin:
             nonlocal files
             progress = await session.run(commands.progress_command(context.operation.id))
             if progress.exit_status == commands.NOT_STARTED:
-                # The only member of a cluster has no quorum from now on until the host votes.
-                files = files or await self._add_with_retries(context, (ssh.address, *links), session)
+                addresses = host_addresses(await read_addresses(session), ssh.address, links)
+                files = files or await self._add_with_retries(context, addresses, session)
                 await _start(context, session, files)
             await _wait_until_joined(context, session)
 
@@ -96,7 +100,7 @@ class ClusterJoin:
     # --- the steps ---
 
     async def _add_with_retries(
-        self, context: OperationContext, addresses: Sequence[IPAddress], session: Session
+        self, context: OperationContext, addresses: Sequence[HostAddress], session: Session
     ) -> CorosyncFiles:
         """Add the host to the cluster. Try again for a while if the cluster refuses it."""
         undone = await session.run(commands.undo_command())
@@ -122,7 +126,7 @@ class ClusterJoin:
         raise JoinFailed(f"the cluster did not add {context.operation.hostname}: {failure}")
 
     async def _add(
-        self, context: OperationContext, addresses: Sequence[IPAddress], session: Session
+        self, context: OperationContext, addresses: Sequence[HostAddress], session: Session
     ) -> CorosyncFiles:
         """List the host as a member; an entry that it has already is used again."""
         hostname, departure, options = context.operation.hostname, context.departure, context.host.options
@@ -133,18 +137,24 @@ class ClusterJoin:
             cluster = await self._admin.cluster(context.password, avoid=hostname)
         if reason := obstacle(cluster, hostname, (), votes=_votes(context)):
             raise ClusterFailed(reason)
-        links = fit_links(cluster, hostname, addresses)
+        names = await resolve_names(self._admin, cluster, hostname, context.password)
+        links = fit_links(cluster, hostname, addresses, names)
         check = await session.run(commands.check_command(links.values()))
         if check.stdout:
             raise JoinFailed(f"{hostname} cannot join: {'; '.join(check.stdout.splitlines())}")
         request = {f"link{number}": str(address) for number, address in links.items()}
-        if cluster.node(hostname) is not None:
+        if (entry := cluster.node(hostname)) is not None:
             request["force"] = "1"
         else:
             nodeid = options.nodeid or (departure.nodeid if departure is not None else None)
             if nodeid is not None and nodeid not in {node.nodeid for node in cluster.nodes}:
                 request["nodeid"] = str(nodeid)
             request["votes"] = str(_votes(context))
+        await add_names(session, names)
+        await guard_quorum(context, self._admin, cluster, entry.votes if entry else _votes(context))
+        if not _was_added(context):
+            chosen = ", ".join(f"{address} on link {number}" for number, address in links.items())
+            await context.report(Event.JOIN_PROGRESS, f"adding {hostname} to the cluster with {chosen}")
         return await self._admin.add_node(hostname, request, context.password)
 
     async def _verify(self, context: OperationContext, address: IPAddress) -> None:
@@ -174,11 +184,18 @@ class ClusterJoin:
         left = f"the cluster could not be checked for an entry of {hostname}"
         with trio.move_on_after(REMOVAL_SECONDS), suppress(ClusterFailed):
             cluster = await self._admin.cluster(context.password, avoid=hostname)
-            left = leftovers(cluster, hostname, context.host.ip)
+            left = leftovers(cluster, hostname, context.host.ip, added=_was_added(context))
             if left and not (departure is not None and departure.keep_entry):
                 await remove_node(context, self._admin)
                 return ""
         return left
+
+
+def _was_added(context: OperationContext) -> bool:
+    """Whether this operation has got as far as `pvecm addnode`."""
+    return context.fleet.store.read(
+        lambda db: activity.has_in(db, context.operation.id, [Event.JOIN_PROGRESS])
+    )
 
 
 def _votes(context: OperationContext) -> int:

@@ -1,9 +1,9 @@
 """What the state of a cluster means for a host that joins it."""
 
-from collections.abc import Collection, Sequence
-from ipaddress import ip_address
+from collections.abc import Collection, Mapping, Sequence
 
 from provd.domain.cluster.cluster import Cluster, Node
+from provd.domain.cluster.links import HostAddress, assign, corosync_links, literal
 from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer
 from provd.domain.errors import JoinFailed
 from provd.domain.hosts import IPAddress
@@ -55,27 +55,28 @@ def membership_problem(cluster: Cluster, hostname: str, address: IPAddress) -> s
 
 
 def has_address(node: Node, address: IPAddress) -> bool:
-    """Whether its first corosync link can have it. True also for a name, which only the members resolve."""
-    try:
-        return not node.links or ip_address(node.links[min(node.links)]) == address
-    except ValueError:
-        return True
+    """Whether its API or a corosync link can have it. True also for a name, which only members resolve."""
+    links = [literal(text) for text in node.links.values()]
+    return not links or None in links or address in (node.address, *links)
 
 
-def fit_links(cluster: Cluster, hostname: str, addresses: Sequence[IPAddress]) -> dict[int, IPAddress]:
+def fit_links(
+    cluster: Cluster, hostname: str, addresses: Sequence[HostAddress], names: Mapping[str, IPAddress]
+) -> dict[int, IPAddress]:
     """An address for each corosync link. Raises `JoinFailed` if one is missing or another node has it."""
-    others = cluster.without_node(hostname).nodes
-    numbers = sorted({number for node in others for number in node.links}) or [0]
-    if len(numbers) > len(addresses):
-        missing = ", ".join(str(number) for number in numbers[len(addresses) :])
+    rest = cluster.without_node(hostname)
+    wanted = corosync_links(rest, names)
+    links = {number: one.interface.ip for number, one in assign(wanted, addresses).items() if one.interface}
+    if missing := [str(link) for link in wanted if link.number not in links]:
         raise JoinFailed(
-            f"the cluster has {len(numbers)} corosync links, and {hostname} has no address for link {missing}"
-            ": add it to the host's option `links`"
+            f"{hostname} has no address in the network of corosync {' and '.join(missing)}",
+            evidence=[f"its addresses: {', '.join(str(one.interface) for one in addresses)}"],
+            advice=["Add one to `network` in its profile. Name a routed address in its option `links`."],
         )
-    links = dict(zip(numbers, addresses, strict=False))
-    for node in others:
+    for node in rest.nodes:
         for number, address in links.items():
-            if node.links.get(number) == str(address):
+            text = node.links.get(number, "")
+            if address in (literal(text), names.get(text)):
                 raise JoinFailed(
                     f"the cluster lists {address} as the address of {node.name}: give {hostname} another "
                     f"address, or run `pvecm delnode {node.name}` on a member if {node.name} is gone for good"
@@ -83,10 +84,13 @@ def fit_links(cluster: Cluster, hostname: str, addresses: Sequence[IPAddress]) -
     return links
 
 
-def leftovers(cluster: Cluster, hostname: str, address: IPAddress | None) -> str:
-    """What a failed join left in the cluster, and how to remove it; empty: nothing."""
+def leftovers(cluster: Cluster, hostname: str, address: IPAddress | None, *, added: bool = False) -> str:
+    """What a failed join left in the cluster, and how to remove it; empty: nothing.
+
+    `added`: provd has written the entry, whose links need not have the host's management `address`.
+    """
     entry = cluster.node(hostname)
-    if entry is None or address is None or not has_address(entry, address):
+    if entry is None or address is None or not (added or has_address(entry, address)):
         return ""
     rest = cluster.without_node(hostname)
     command = f"`pvecm delnode {entry.name}` on another member"

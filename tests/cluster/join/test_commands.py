@@ -95,7 +95,13 @@ async def test_a_host_joins_and_leaves_again(lab: Lab, host: FakeRoot) -> None:
 
 @pytest.mark.parametrize(
     "call",
-    ["systemctl stop", "systemctl start", "pvecm status", "pvecm updatecerts", "systemctl reload-or-restart"],
+    [
+        "systemctl stop",
+        "systemctl start",
+        "corosync-quorumtool -s",
+        "pvecm updatecerts",
+        "systemctl reload-or-restart",
+    ],
 )
 async def test_a_join_that_was_killed_can_be_undone(lab: Lab, call: str) -> None:
     """At each step. This restores the host's own /etc/pve and removes all files of the cluster."""

@@ -1,6 +1,7 @@
 """How a host joins: with running members, a host with its own SSH server, and the membership lock."""
 
 import getpass
+import math
 from collections.abc import AsyncIterator
 from datetime import UTC, datetime
 from functools import partial
@@ -14,10 +15,14 @@ from trio.testing import MockClock
 
 from cluster.admin_lab import PASSWORD, Lab, open_admin
 from deploy.lab.cluster import install_pve_tools, ssh_keys, stop_daemons
+from deploy.lab.cluster.history import watchdog_resets
 from deploy.lab.cluster.https_server import serve_api
+from deploy.lab.cluster.machine import Machine
+from deploy.lab.cluster.state import HaResource
 from deploy.lab.machine.installed_system import InstalledSystem
 from lab.cluster_lab import put_guest
 from provd.cluster.api.member import CertificateChanged
+from provd.cluster.join import commands
 from provd.cluster.join.join import ClusterJoin, wait_for_certificate
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
@@ -218,6 +223,90 @@ async def test_what_a_failed_join_left_is_named(scene: Scene) -> None:
         "the cluster lists pve50 and has no quorum: run `pvecm expected 1` and then `pvecm delnode pve50` "
         "on another member"
     )
+
+
+# --- corosync's networks ----------------------------------------------------------------------------
+
+alone = pytest.mark.parametrize("scene", [(1, True), (1, False)], indirect=True, ids=["key", "password"])
+
+
+def move_corosync(scene, link="127.78.0.{}", addresses=("127.78.0.50",)):
+    with scene.lab.cluster.edit() as state:
+        for node in state.nodes.values():
+            node.links = {"0": link.format(node.nodeid)}
+    with Machine(scene.root).edit() as own:
+        own.addresses = list(addresses)
+
+
+@alone
+async def test_joins_a_corosync_network_with_names_that_only_members_know(scene):
+    (scene.lab.cluster.machine_root("pve1") / "etc/hosts").write_text("127.78.0.1 ring-1\n")
+    move_corosync(scene, "ring-{}")
+    await scene.join()
+    assert scene.lab.cluster.read().nodes["pve50"].links == {"0": "127.78.0.50"}
+    assert "127.78.0.1 ring-1\n" in (scene.root / "etc/hosts").read_text()
+
+
+async def test_is_not_added_without_an_address_in_the_corosync_network(scene):
+    move_corosync(scene, addresses=())
+    with pytest.raises(JoinFailed, match=r"no address in the network of corosync link 0 \(127.78.0.1"):
+        await scene.join()
+    assert "pve50" not in scene.members()
+
+
+async def test_removes_an_entry_without_the_management_address(scene):
+    move_corosync(scene)
+    scene.faults(corosync_fails=True)
+    with pytest.raises(JoinFailed, match="corosync did not start"):
+        await scene.join()
+    await scene.cluster_join.remove_entry(scene.context)
+    assert "pve50" not in scene.members()
+
+
+# --- the watchdog -----------------------------------------------------------------------------------
+
+
+def use_ha(scene):
+    with scene.lab.cluster.edit() as state:
+        state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
+
+
+@pytest.mark.parametrize("scene", [(1, True)], indirect=True)
+async def test_a_bare_addnode_lets_the_watchdog_expire(scene):
+    use_ha(scene)
+    await scene.lab.admin.add_node("pve50", {"link0": IP}, None)
+    assert watchdog_resets(scene.lab.cluster.history(), math.inf) == {"pve1"}
+
+
+@alone
+async def test_the_only_member_survives_a_hanging_join_without_provd(scene):
+    use_ha(scene)
+    scene.faults(udp_blocked=True)
+    await scene.join_until(Event.JOIN_STARTED)
+    while not scene.lab.cluster.read().quorate:
+        await trio.sleep(0.1)
+    assert scene.members() == {"pve1": True, "pve50": False}
+    assert not watchdog_resets(scene.lab.cluster.history(), math.inf)
+    scene.faults(udp_blocked=False)
+    await scene.join()
+    assert scene.lab.cluster.read().expected_votes == 2
+
+
+@pytest.mark.usefixtures("no_shell")
+@pytest.mark.parametrize("scene", [(1, False)], indirect=True)
+async def test_is_not_added_if_the_only_member_cannot_be_guarded(scene):
+    use_ha(scene)
+    await scene.join_until(Event.JOIN_REFUSED)
+    assert "HA would reset pve1" in scene.lab.told()[-1]
+    assert "pve50" not in scene.members()
+
+
+async def test_a_host_withdraws_if_the_cluster_file_system_does_not_arrive(scene, monkeypatch):
+    monkeypatch.setattr(commands, "start_command", partial(commands.start_command, sync_seconds=0))
+    (scene.lab.cluster.pve / "pve-root-ca.pem").unlink()
+    with pytest.raises(JoinFailed, match="/etc/pve did not arrive"):
+        await scene.join()
+    assert not scene.members()["pve50"]
 
 
 # --- the new certificate ----------------------------------------------------------------------------

@@ -1,13 +1,14 @@
 """The rules for a host that joins: when it has to wait, and when it counts as a member."""
 
 import re
-from ipaddress import ip_address
+from ipaddress import ip_address, ip_interface
 
 import pytest
 from attrs import evolve
 
 from provd.cluster.join.rules import fit_links, has_address, leftovers, membership_problem, obstacle
 from provd.domain.cluster.cluster import Cluster, Node
+from provd.domain.cluster.links import host_addresses
 from provd.domain.errors import JoinFailed
 
 
@@ -139,12 +140,13 @@ def test_accepts_a_member(hostname: str) -> None:
         ({0: "192.0.2.3", 1: "10.0.0.9"}, True),
         ({3: "192.0.2.3"}, True),
         ({0: "new.example.org"}, True),
-        ({0: "192.0.2.4", 1: "192.0.2.3"}, False),
+        ({0: "192.0.2.4", 1: "192.0.2.3"}, True),
+        ({0: "192.0.2.4"}, False),
     ],
 )
-def test_the_address_of_the_first_link_counts(links: dict[int, str], expected: bool) -> None:
+def test_the_address_of_any_link_counts(links: dict[int, str], expected: bool) -> None:
     """provd cannot resolve a name in the configuration, so it accepts any."""
-    assert has_address(evolve(GOOD.nodes[2], links=links), ADDRESS) is expected
+    assert has_address(evolve(GOOD.nodes[2], address=None, links=links), ADDRESS) is expected
 
 
 # --- links ----------------------------------------------------------------------------------------
@@ -158,32 +160,47 @@ def linked(*numbers: int) -> Cluster:
     return evolve(lab, nodes=tuple(evolve(node, links=links) for node in lab.nodes))
 
 
-def test_each_link_gets_an_address() -> None:
-    """In the order of the link numbers, which can have gaps."""
-    assert fit_links(linked(0), "new", (A, B)) == {0: A}
-    assert fit_links(linked(0, 1), "new", (A, B, C)) == {0: A, 1: B}
-    assert fit_links(linked(1, 5), "new", (A, B)) == {1: A, 5: B}
-    assert fit_links(linked(), "new", (A,)) == {0: A}
+def fitted(lab, *present, declared=(), hostname="new"):
+    """The first address is the management address."""
+    addresses = host_addresses([ip_interface(f"{one}/24") for one in present], present[0], declared)
+    return fit_links(lab, hostname, addresses, {})
+
+
+def test_each_link_gets_the_address_in_its_network():
+    assert fitted(linked(0), A, B) == {0: A}
+    assert fitted(linked(0), B, A) == {0: A}
+    assert fitted(linked(0, 1), B, A, declared=[A]) == {0: A, 1: B}
+    assert fitted(linked(1, 2), A, B, C, declared=[C, B]) == {1: B, 2: C}
+    assert fitted(linked(), A) == {0: A}
+
+
+def test_a_routed_link_gets_the_management_address_or_a_declared_one():
+    lab = linked(7)
+    managed = evolve(lab, nodes=(evolve(lab.nodes[0], address=ip_address("10.0.7.1")),))
+    assert fitted(managed, A, B, declared=[B]) == {7: A}
+    assert fitted(lab, A, B, C, declared=[C]) == {7: C}
+    with pytest.raises(JoinFailed, match="no address"):
+        fitted(lab, A, declared=[ip_address("fd00::5")])
 
 
 def test_a_former_entry_of_the_host_does_not_count() -> None:
     """provd removes it before the join."""
     lab = linked(0)
     former = evolve(lab.nodes[0], name="new", links={0: "x", 1: "y"})
-    assert fit_links(evolve(lab, nodes=(*lab.nodes, former)), "NEW", (A,)) == {0: A}
+    assert fitted(evolve(lab, nodes=(*lab.nodes, former)), A, hostname="NEW") == {0: A}
 
 
 def test_an_address_of_another_node_is_refused() -> None:
     """Corosync on all members would fail. The node may be gone for good."""
     lab = evolve(linked(0), nodes=(evolve(linked(0).nodes[0], links={0: str(A)}),))
     with pytest.raises(JoinFailed, match=r"lists 10.0.0.5 as the address of a: .*`pvecm delnode a`"):
-        fit_links(lab, "new", (A,))
+        fitted(lab, A)
 
 
 def test_each_link_needs_an_address() -> None:
     """The error names the links and the option."""
-    with pytest.raises(JoinFailed, match=r"3 corosync links.*no address for link 1, 4.*option `links`"):
-        fit_links(linked(0, 1, 4), "new", (A,))
+    with pytest.raises(JoinFailed, match=r"corosync link 1 \(10.0.1.1.* and link 4.*option `links`"):
+        fitted(linked(0, 1, 4), A, C)
 
 
 # --- what is left of a failed join ----------------------------------------------------------------

@@ -1,0 +1,71 @@
+"""Reads the addresses of a host, and those of the host names in corosync.conf.
+
+Corosync does not start unless it can resolve all of these names, which are often only in /etc/hosts.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from ipaddress import ip_interface
+
+from provd.cluster.changes import ClusterAdmin
+from provd.cluster.ssh.shell import shell
+from provd.domain.cluster.cluster import Cluster
+from provd.domain.cluster.links import link_names, literal
+from provd.domain.errors import ClusterFailed, JoinFailed
+from provd.domain.hosts import IPAddress
+from provd.domain.installation.network import IPInterface
+from provd.domain.text.secrets import Secret
+from provd.domain.text.untrusted_json import one_line
+from provd.system.ssh import Session
+
+# The result is one line, because the web shell returns only the last one.
+_RESOLVE = """\
+order="ahostsv4 ahostsv6"
+! grep -qs "ip_version: *ipv6" "${PROVD_ROOT:-}/etc/corosync/corosync.conf" || order="ahostsv6 ahostsv4"
+for name; do
+    address="$(for kind in $order; do getent "$kind" "$name" && break; done | sed -n "1s/ .*//p")"
+    printf " %s=%s" "$name" "${address#::ffff:}"
+done
+echo
+"""
+
+_ADD_NAME = """\
+getent ahosts "$2" | cut -d " " -f 1 | grep -qxF "$1" && exit
+printf '\\n%s %s\\n' "$1" "$2" >>"${PROVD_ROOT:-}/etc/hosts"
+"""
+
+
+async def read_addresses(session: Session) -> Sequence[IPInterface]:
+    output = (await session.run(shell("ip -o address"))).stdout
+    found = []
+    for text in re.findall(r" inet6? (\S+) .*scope (?:global|site)", output):
+        with suppress(ValueError):
+            found.append(ip_interface(text))
+    return found
+
+
+async def resolve_names(
+    admin: ClusterAdmin, cluster: Cluster, hostname: str, password: Secret | None
+) -> Mapping[str, IPAddress]:
+    """The link names of the members other than `hostname`, as one of them resolves them.
+
+    Raises `ClusterFailed`.
+    """
+    names = link_names(cluster.without_node(hostname))
+    if not names:
+        return {}
+    done = await admin.run_in_any_shell(shell(_RESOLVE, *names), avoid=hostname, password=password)
+    answers = dict(word.partition("=")[::2] for word in done.stdout.split())
+    found = {name: address for name in names if (address := literal(answers.get(name, "")))}
+    if missing := [name for name in names if name not in found]:
+        raise ClusterFailed(f"a member cannot resolve {', '.join(missing)} from corosync.conf")
+    return found
+
+
+async def add_names(session: Session, names: Mapping[str, IPAddress]) -> None:
+    """Write those to /etc/hosts that the host does not resolve like the members. Raises `JoinFailed`."""
+    for name, address in names.items():
+        done = await session.run(shell(_ADD_NAME, str(address), name))
+        if done.exit_status != 0:
+            raise JoinFailed(f"{name} could not be added to /etc/hosts: {one_line(done.stderr)}")
