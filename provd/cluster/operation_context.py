@@ -6,10 +6,10 @@ from attrs import field, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.hosts import Host
-from provd.domain.operations import Departure, Operation, Stage
+from provd.domain.operations import Departure, Operation, Safeguards, Stage
 from provd.domain.text.secrets import Secret
 from provd.store import profile_steps
-from provd.store.cluster import departures
+from provd.store.cluster import departures, safeguards
 from provd.store.host_changes import Fleet
 from provd.store.profile_steps import ProfileStep
 
@@ -43,6 +43,10 @@ class OperationContext:
         """Whether the host is still a cluster member that this operation removes."""
         departure = self.departure
         return departure is not None and departure.stage is not Stage.LEFT
+
+    @property
+    def safeguards(self) -> Safeguards:
+        return self.fleet.store.read(lambda db: safeguards.of(db, self.operation.id))
 
     @property
     def profile_steps(self) -> Sequence[ProfileStep]:

@@ -49,6 +49,18 @@ class Guests(StrEnum):
 
 
 @frozen(kw_only=True)
+class Safeguards:
+    """What must hold before a member leaves. The checks decide it when the operation starts."""
+
+    ceph: bool = False
+    """It runs Ceph, which must be able to do without it."""
+    saved_settings: bool = False
+    """Its settings must have been saved."""
+    no_guests: bool = False
+    """No guest may be on it. False: the operator has given them up."""
+
+
+@frozen(kw_only=True)
 class OperationOptions:
     """The options of an operation, and facts about the host when it started."""
 
@@ -61,6 +73,7 @@ class OperationOptions:
     """Keep its entry in the cluster, and join again under it."""
     machine: Identity | None = None
     """Of that member, if it has the MAC address of the host."""
+    safeguards: Safeguards = Safeguards()
     overridden: tuple[Check, ...] = ()
     """The blocking checks that the operator overrode."""
     disks: tuple[WipedDisk, ...] | None = None

@@ -42,6 +42,7 @@ from provd.domain.operations import (
     Operation,
     OperationOptions,
     Outcome,
+    Safeguards,
 )
 from provd.domain.text.secrets import Secret
 from provd.domain.text.wording import duration
@@ -51,6 +52,7 @@ from provd.installer import first_boot, memory
 from provd.operations import inventory_outbox
 from provd.operations.network_start import NetworkStart
 from provd.operations.runner import Operations
+from provd.preflight.checks.ceph import runs_ceph
 from provd.preflight.collect import Preflight
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport, run_checks
@@ -58,7 +60,7 @@ from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
 from provd.progress.deadlines import HostDeadlines
 from provd.store import activity, hosts, images, operations
-from provd.store.cluster import created_cluster, departures, rejoins
+from provd.store.cluster import created_cluster, departures, rejoins, safeguards
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import identities
@@ -144,6 +146,7 @@ class RebuildStarter:
             test_minutes=request.test_minutes,
             trust_first_machine=request.trust_first_machine,
             overridden=report.blockers,
+            safeguards=_safeguards(facts, report.blockers, forced=request.force is not None),
         )
         operation = await self.operations.start(host_id, Kind.REBUILD, by, options)
         if request.cluster_password is not None:
@@ -155,6 +158,15 @@ def check_selection(host_ids: Sequence[HostId]) -> None:
     """Check a request to rebuild several hosts. Raises `Invalid`."""
     if not host_ids or len(set(host_ids)) < len(host_ids):
         raise Invalid("select at least one host, and each only once", "hosts")
+
+
+def _safeguards(facts: Facts, overridden: Sequence[Check], *, forced: bool) -> Safeguards:
+    ceph = runs_ceph(facts)
+    return Safeguards(
+        ceph=ceph,
+        saved_settings=ceph or (facts.machine is not None and not forced),
+        no_guests=all(check.name != "guests" for check in overridden),
+    )
 
 
 def guest_plan(facts: Facts, overridden: Sequence[Check]) -> Guests:
@@ -193,6 +205,7 @@ class Rebuild:
             self._offer_installer(change, host, operation)
         else:
             departures.put(change.db, operation.id, Departure.of(options.member, options))
+            safeguards.put(change.db, operation.id, options.safeguards)
         if options.overridden:
             _record_overridden(change, host, operation, options.overridden)
 

@@ -44,6 +44,9 @@ MOST_FILES = 20_000
 PIECE = 1 << 19
 """Bytes in the output of one command."""
 
+CEPH_NEEDS_SETTINGS = "Without them, provd cannot bring its Ceph services back."
+FORCE_WITHOUT_SETTINGS = "To rebuild it without its settings and mounts, force the rebuild."
+
 _KERNEL = re.compile(r"(proxmox|pve)-(kernel|headers)-|linux-(image|headers)-")
 """Each release of Proxmox VE has its own."""
 
@@ -181,7 +184,7 @@ class OldSystem:
     async def save(self, context: OperationContext) -> None:
         """Save the settings of a cluster member while it still runs.
 
-        If provd cannot log in, it reports that and continues without them.
+        Raises `ProfileFailed` if that fails, unless the operator knew that they may be lost.
         """
         read = context.fleet.store.read
         if read(lambda db: saved_settings.of(db, context.operation.id)) is not None:
@@ -191,11 +194,13 @@ class OldSystem:
                 async with self.admin.open_node(context.node) as session:
                     settings = await read_settings(session.run)
         except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
-            await context.report(
-                Event.SETTINGS_NOT_SAVED,
-                f"the settings of the old system were not saved: {str(exc) or 'it did not answer in time'}",
-                Level.WARNING,
+            cause = (
+                f"the settings of the old system were not saved: {str(exc) or 'it did not answer in time'}"
             )
+            if context.safeguards.saved_settings:
+                advice = CEPH_NEEDS_SETTINGS if context.safeguards.ceph else FORCE_WITHOUT_SETTINGS
+                raise ProfileFailed(cause, advice=["Repair that, and rebuild it again.", advice]) from exc
+            await context.report(Event.SETTINGS_NOT_SAVED, cause, Level.WARNING)
             return
         sealed = self.seal.seal(settings.archive, _seal_context(context.operation.id))
 
@@ -227,7 +232,8 @@ class OldSystem:
     async def stop_ceph(self, context: OperationContext) -> None:
         """Let Ceph do without a member that is about to leave. Raises `ProfileFailed` and `SshFailed`."""
         old = await self.settings(context)
-        if old is None or not old.read("provd/ceph"):
+        has_services = old is not None and bool(old.read("provd/ceph"))
+        if not has_services and not context.safeguards.ceph:
             return
         if any(step.title == STOP_CEPH and step.outcome is not None for step in context.profile_steps):
             return
@@ -237,6 +243,8 @@ class OldSystem:
 
         async with self.admin.open_node(context.node) as session:
             osds = await ceph.until_safe(session.run, partial(context.report, Event.OPERATION_WAITS))
+            if osds and not has_services:
+                raise ProfileFailed(f"{context.node} has OSDs, but did not report its Ceph services")
             await context.fleet.change(begin)  # from now on there is something to undo
             await ceph.stop_ceph(session.run, osds)
 
@@ -328,7 +336,10 @@ async def read_settings(run: Run) -> Settings:
     """Raises `ProfileFailed`."""
     size = int(await run_script(run, _SAVE) or 0)
     if not 0 < size <= LARGEST_ARCHIVE:
-        raise ProfileFailed(f"the settings are {wording.size(size)}, compressed")
+        raise ProfileFailed(
+            f"the settings are {wording.size(size)}, compressed; provd saves up to "
+            f"{wording.size(LARGEST_ARCHIVE)} of /etc, /usr/local/bin and /usr/local/sbin"
+        )
     archive = bytearray()
     while len(archive) < size:
         done = await run(shell(_READ, str(len(archive) + 1), str(PIECE)))

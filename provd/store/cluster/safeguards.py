@@ -1,0 +1,31 @@
+"""What must hold before the member of an operation leaves its cluster."""
+
+from provd.domain.hosts import OperationId
+from provd.domain.operations import Safeguards
+from provd.store.database import Db
+
+
+def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
+    db.execute(
+        "INSERT INTO safeguards (operation_id, ceph, saved_settings, no_guests) VALUES (?, ?, ?, ?)",
+        (operation_id, wanted.ceph, wanted.saved_settings, wanted.no_guests),
+    )
+
+
+def of(db: Db, operation_id: OperationId) -> Safeguards:
+    row = db.execute("SELECT * FROM safeguards WHERE operation_id = ?", (operation_id,)).fetchone()
+    if row is None:
+        return Safeguards()
+    return Safeguards(
+        ceph=bool(row["ceph"]), saved_settings=bool(row["saved_settings"]), no_guests=bool(row["no_guests"])
+    )
+
+
+def earlier_ceph_nodes(db: Db, operation_id: OperationId) -> list[str]:
+    """The Ceph nodes whose rebuilds began before this operation and have not ended."""
+    rows = db.execute(
+        """SELECT hostname FROM safeguards JOIN operations ON id = operation_id
+            WHERE ceph AND outcome IS NULL AND id < ? ORDER BY id""",
+        (operation_id,),
+    )
+    return [row["hostname"] for row in rows]
