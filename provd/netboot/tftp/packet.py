@@ -44,7 +44,7 @@ class Request:
 
     write: bool
     name: str
-    """As sent, with U+FFFD for non-ASCII bytes."""
+    """As sent, without a final 0xFF and with U+FFFD for non-ASCII bytes."""
     mode: str
     """In lower case, not validated."""
     options: tuple[tuple[str, str], ...]
@@ -68,7 +68,8 @@ def parse_request(data: bytes) -> Request:
     if data[:2] not in REQUESTS:
         raise BadPacket("not a TFTP request")
     raw_name, nul, rest = data[2:].partition(b"\0")
-    name = raw_name.decode("ascii", "replace")
+    # Some boot ROMs read past the file name in the DHCP reply, and append its End option.
+    name = raw_name.removesuffix(b"\xff").decode("ascii", "replace")
     try:
         # tftpy fails on non-ASCII names. Replace the bytes, so that the client gets "file not found".
         packet = FACTORY.parse(data[:2] + name.encode("ascii", "replace") + nul + rest)

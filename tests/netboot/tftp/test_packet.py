@@ -68,6 +68,12 @@ def test_accepts_names_that_are_not_ascii() -> None:
     assert parse_request(b"\0\1caf\xc3\xa9\0octet\0").name == "caf\ufffd\ufffd"
 
 
+def test_ignores_0xff_only_at_the_end_of_a_name():
+    request = parse_request(b"\0\1snponly.efi\xff\0octet\0tsize\x000\0")
+    assert (request.name, request.options) == ("snponly.efi", (("tsize", "0"),))
+    assert parse_request(b"\0\1a\xffb\0octet\0").name == "a\ufffdb"
+
+
 def test_repeated_option() -> None:
     """Only one of the values is used."""
     assert parse_request(b"\0\1x\0octet\0tsize\x000\0tsize\x001\0").options == (("tsize", "1"),)
