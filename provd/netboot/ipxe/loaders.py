@@ -14,6 +14,7 @@ from attrs import frozen
 
 from provd.domain.errors import ConfigError
 from provd.domain.machines.architectures import Architecture
+from provd.netboot.shim_authorities import find_authorities
 
 LARGEST_LOADER = 16 << 20
 """Bytes. Builds have about 1 MB, with all debug messages 3 MB."""
@@ -105,6 +106,8 @@ class Loader:
     version: IpxeVersion | None
     signed: bool
     """It has a Secure Boot signature, which only the firmware can verify."""
+    authorities: tuple[str, ...] = ()
+    """Those of Microsoft that signed it."""
 
     @cached_property
     def content(self) -> bytes:
@@ -283,6 +286,7 @@ def identify(name: str, path: Path, content: bytes) -> Loader | None:
         architecture=architecture,
         version=IpxeVersion.of_build(content),
         signed=program is not None and program.signed,
+        authorities=program.authorities if program else (),
     )
 
 
@@ -290,6 +294,7 @@ def identify(name: str, path: Path, content: bytes) -> Loader | None:
 class _Program:
     machine: int
     signed: bool
+    authorities: tuple[str, ...]
 
 
 def _examine_pe(content: bytes) -> _Program | None:
@@ -307,4 +312,5 @@ def _examine_pe(content: bytes) -> _Program | None:
         certificates = struct.unpack_from("<II", content, directories + 4 * 8) if count > 4 else (0, 0)
     except struct.error:
         return None
-    return _Program(machine, all(certificates))
+    start, size = certificates
+    return _Program(machine, all(certificates), find_authorities(content[start : start + size]))

@@ -26,6 +26,8 @@ from provd.domain.checks import (
 from provd.domain.hosts import CLOCK_TOLERANCE
 from provd.domain.installation.products import Product
 from provd.domain.text.wording import duration
+from provd.images.signed_loaders import SHIM
+from provd.netboot.shim_authorities import describe_authorities
 from provd.store import activity, hosts, images, inventory_outbox
 from provd.store.database import now
 from provd.web.daemon_parts import Parts
@@ -123,7 +125,11 @@ def secure_boot(parts: Parts) -> Check:
         return ok("Secure Boot", "Not used: pxe.enabled is false.")
     if parts.boot.has_shim:
         slow = parts.installer_access.live_system.problem
-        sentence = f"Can stay enabled: shim and GRUB are from {parts.boot.shim_source}."
+        signers = parts.boot.loaders.by_name[SHIM].authorities
+        verdict = "Can stay enabled" if signers else "Must be disabled on hosts without your own keys"
+        sentence = (
+            f"{verdict}: shim and GRUB are from {parts.boot.shim_source}. {describe_authorities(signers)}"
+        )
         return ok("Secure Boot", f"{sentence} GRUB loads the installer slowly: {slow}." if slow else sentence)
     return ok(
         "Secure Boot",
