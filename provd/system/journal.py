@@ -19,6 +19,7 @@ from contextvars import ContextVar
 from errno import EMSGSIZE, ENOBUFS
 from logging.handlers import DatagramHandler
 from pathlib import Path
+from tempfile import TemporaryFile
 from typing import TYPE_CHECKING, TextIO
 
 from attrs import frozen
@@ -203,12 +204,21 @@ class JournalHandler(DatagramHandler):
 
 
 def send_as_file(sock: socket.socket, datagram: "Buffer", address: str) -> None:
-    """Send a record that is too large for a datagram as a sealed memfd."""
-    seals = fcntl.F_SEAL_SHRINK | fcntl.F_SEAL_GROW | fcntl.F_SEAL_WRITE | fcntl.F_SEAL_SEAL
-    with open(os.memfd_create("provd-journal", os.MFD_CLOEXEC | os.MFD_ALLOW_SEALING), "wb") as file:
+    """Send a record that is too large for a datagram as a sealed memfd.
+
+    Some builds of Python cannot create one. journald also accepts a deleted temporary file.
+    """
+    can_seal = hasattr(os, "memfd_create") and hasattr(fcntl, "F_ADD_SEALS")
+    with (
+        open(os.memfd_create("provd-journal", os.MFD_CLOEXEC | os.MFD_ALLOW_SEALING), "wb")
+        if can_seal
+        else TemporaryFile()
+    ) as file:
         file.write(datagram)
         file.flush()
-        fcntl.fcntl(file, fcntl.F_ADD_SEALS, seals)
+        if can_seal:
+            seals = fcntl.F_SEAL_SHRINK | fcntl.F_SEAL_GROW | fcntl.F_SEAL_WRITE | fcntl.F_SEAL_SEAL
+            fcntl.fcntl(file, fcntl.F_ADD_SEALS, seals)
         # No payload: journald accepts either data or a descriptor.
         sock.sendmsg([], [(socket.SOL_SOCKET, socket.SCM_RIGHTS, array("i", [file.fileno()]))], 0, address)
 

@@ -61,8 +61,10 @@ class Journal:
             with open(fds[0], "rb") as file:
                 file.seek(0)
                 data = file.read()
-                with pytest.raises(PermissionError):  # sealed: nobody can change it any more
-                    os.truncate(file.fileno(), 0)
+                assert os.fstat(file.fileno()).st_nlink == 0
+                if hasattr(os, "memfd_create"):
+                    with pytest.raises(PermissionError):  # sealed: nobody can change it any more
+                        os.truncate(file.fileno(), 0)
         fields = {}
         while data:
             head, _, data = data.partition(b"\n")
@@ -194,8 +196,11 @@ def test_a_traceback_is_one_entry(journal: Journal, journal_log: logging.Logger)
     assert all(line.startswith("    | ") for line in rest)
 
 
-def test_sends_large_records_as_a_file(journal: Journal, journal_log: logging.Logger) -> None:
-    """In a sealed memfd, for example a traceback of one megabyte."""
+@pytest.mark.parametrize("has_memfd", [True, False])
+def test_sends_large_records_as_a_file(journal, journal_log, monkeypatch, has_memfd):
+    """For example a traceback of one megabyte."""
+    if not has_memfd:
+        monkeypatch.delattr(os, "memfd_create", raising=False)
     try:
         raise ValueError("\n".join(["x" * 4000] * 250))
     except ValueError:

@@ -117,7 +117,9 @@ class Connection:
         self._address = slot.address
         self._http = h11.Connection(h11.SERVER, max_incomplete_event_size=LARGEST_HEADERS)
         # Trio's streams limit unsent data in the kernel to 16 KiB, which would cause too many wake-ups.
-        sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, 0)
+        # Not every build of Python or kernel has the option.
+        with suppress(AttributeError, OSError):
+            sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NOTSENT_LOWAT, 0)
 
     async def run(self) -> None:
         """Serve requests until one side closes the connection. Raises `OSError` if the client is gone."""

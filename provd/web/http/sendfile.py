@@ -177,7 +177,9 @@ def copy(fd: int, opened: ExitStack) -> int:
 
 
 def in_page_cache(fd: int, offset: int, count: int) -> bool:
-    """Whether the data is in the page cache. False if the file system cannot tell."""
+    """Whether the data is in the page cache. False if the file system or this build of Python cannot tell."""
+    if not hasattr(os, "RWF_NOWAIT"):
+        return False
     byte = bytearray(1)
     try:
         return all(os.preadv(fd, [byte], at, os.RWF_NOWAIT) == 1 for at in (offset, offset + count - 1))
