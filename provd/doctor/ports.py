@@ -171,7 +171,8 @@ def sockets(transport: Transport) -> Iterator[tuple[str, int, int | None]]:
     try:
         connections = psutil.net_connections(transport)
     except FileNotFoundError:
-        yield from own_sockets(transport)
+        with suppress(FileNotFoundError):  # Newer kernels hide /proc/self/net too.
+            yield from own_sockets(transport)
         return
     for each in connections:
         if each.laddr and each.status in (psutil.CONN_LISTEN, psutil.CONN_NONE):
