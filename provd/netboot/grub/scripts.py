@@ -17,6 +17,7 @@ from provd.netboot.ipxe.scripts import KERNEL_ARGUMENTS
 # GRUB's module `tpm` needs a second copy of each file, in the memory below 2 GiB.
 # GRUB uses the same TCP ports and sequence numbers after each start. For a minute, its first connection can
 # look like an old one, and fails after 16 seconds. The next attempt uses the next port.
+# A kept disk can have the loader of an older Proxmox installation, so the newest file wins.
 START = """\
 # provd: the script of all machines
 rmmod tpm
@@ -37,6 +38,13 @@ fi
 echo "provd: booting from the local disk"
 for loader in {loaders}; do
     if search --no-floppy --file --set=root $loader; then
+        if regexp ^/EFI/proxmox/ $loader; then
+            for partition in (hd*,*); do
+                if [ "$partition$loader" -nt "($root)$loader" ]; then
+                    set root=$partition
+                fi
+            done
+        fi
         chainloader $loader
         boot
     fi
