@@ -1,7 +1,6 @@
 """Drivers whose steps the operator has set: a URL or a command for `on`, `off` and so on."""
 
 from abc import ABC, abstractmethod
-from contextlib import suppress
 from typing import Any
 
 import trio
@@ -17,15 +16,16 @@ PAUSE_SECONDS = 10.0
 async def power_cycle(driver: Driver, settings: Settings) -> None:
     """Reset a machine in steps: off, a pause, then on."""
     await driver.off()
+    unconfirmed = None
     if settings.reports_state:
         try:
             await wait_for_state(driver, settings.name, PowerState.OFF)
-        except PowerFailed:
-            with suppress(PowerFailed):
-                await driver.on()  # The state may be wrong, and a reset must not leave the machine off.
-            raise
+        except PowerFailed as exc:
+            unconfirmed = exc  # The state may be wrong, and a reset must not leave the machine off.
     await trio.sleep(PAUSE_SECONDS)
     await driver.on()
+    if unconfirmed is not None:
+        raise unconfirmed
 
 
 class StepDriver(ABC):
