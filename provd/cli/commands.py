@@ -27,6 +27,7 @@ from provd.cli.output import print_checks
 from provd.cli.power import boot_once, power, trust_bmc
 from provd.cli.status import status
 from provd.cli.wipe import certificate, wipe
+from provd.deprecated import commands as deprecated_commands
 from provd.domain.errors import ConfigError, ProvdError, leaves_of
 
 OLD_NAMES = {
@@ -142,6 +143,7 @@ for command in (
 ):
     provd.add_command(command)
     accept_config(command)
+deprecated_commands.install(provd)
 
 
 def run(arguments: Sequence[str]) -> int:

@@ -5,6 +5,7 @@ import click
 from provd.cli.client import Client
 from provd.cli.errors import Blocked, Failed
 from provd.cli.output import output_option, print_checks, print_json
+from provd.deprecated.fields import findings
 
 
 @click.command()
@@ -37,7 +38,7 @@ def doctor(client: Client, router: str | None, no_probe: bool, listen: float, ou
     else:
         found = client.request("GET" if no_probe else "POST", "/api/doctor")
     if output == "json":
-        print_json(found)
+        print_json(findings(found))
     elif found["checks"]:
         print_checks(found["checks"])
     else:

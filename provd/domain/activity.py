@@ -226,6 +226,11 @@ class Event(StrEnum):
     DATABASE_UNAVAILABLE = "database.unavailable"
     DATABASE_RESTORED = "database.restored"
 
+    # Deprecated: see provd/deprecated/events.py.
+    HOST_WAKE = "host.wake"
+    REBUILD_NOTE = "rebuild.note"
+    CLUSTER_LEAVE = "cluster.leave"
+
 
 class Level(StrEnum):
     INFO = "info"

@@ -237,7 +237,7 @@ def open_store(path: Path) -> Iterator[Store]:
         with closing(connect(path)) as db:
             steps = migrations()
             if 0 < (version := schema_version(db)) < len(steps):
-                back_up(db, path.with_name(f"provd.schema-{version}.db"))
+                back_up(db, copy_before_update(path, version))
             migrate(db, steps)
         store = Store(path)
     except OSError as exc:
@@ -248,6 +248,10 @@ def open_store(path: Path) -> Iterator[Store]:
         raise known from exc
     with closing(store):
         yield store
+
+
+def copy_before_update(path: Path, schema: int) -> Path:
+    return path.with_name(f"provd.schema-{schema}.db")
 
 
 @contextmanager

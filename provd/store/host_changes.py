@@ -14,6 +14,7 @@ from weakref import WeakValueDictionary
 import trio
 from attrs import Factory, define, evolve
 
+from provd.deprecated.events import deprecated_row
 from provd.domain.activity import Activity, Event, Level, NewActivity
 from provd.domain.errors import NotFound, StoreUnavailable
 from provd.domain.hosts import Host, HostId, OperationId
@@ -81,6 +82,8 @@ class Change:
             holder = operations.active_on(self.db, new_activity.host_id)
             new_activity = evolve(new_activity, operation_id=holder.id if holder is not None else None)
         new_activity = evolve(new_activity, message=one_line(new_activity.message, MESSAGE_LIMIT))
+        if (old := deprecated_row(self.db, new_activity)) is not None:
+            self.note(old, at)
         self.written.append(activity.append(self.db, new_activity, at or self.at))
 
 

@@ -22,12 +22,13 @@ from pathlib import Path
 import trio
 from attrs import frozen
 
+from provd.deprecated.running_operations import RECENT, UPDATED, last_activity_before_update
 from provd.domain.hosts import CLOCK_TOLERANCE
 from provd.domain.lifecycle import ALL_STATES, ANSWERED, State
 from provd.domain.text.wording import duration
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
-from provd.store.database import Store, timestamp
+from provd.store.database import Store, now, timestamp
 from provd.system.files import sync_path
 
 log = logging.getLogger("provd.store")
@@ -85,6 +86,10 @@ class RunMarker:
         except (OSError, ValueError, LookupError, TypeError) as exc:
             if not isinstance(exc, FileNotFoundError):  # as at the first start
                 log.info("no usable record of the last run: %s", exc)
+            if (last_used := last_activity_before_update(self._store)) is not None:
+                return Doubt(
+                    UPDATED, ALL_STATES - ANSWERED if abs(now() - last_used) < RECENT else ALL_STATES
+                )
             return self._doubt_after_restart()
         if absent > LONGEST_ABSENCE:
             return Doubt(f"provd was not running for {duration(absent)}")

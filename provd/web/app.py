@@ -10,6 +10,7 @@ from quart_trio import QuartTrio
 from werkzeug.exceptions import HTTPException
 from werkzeug.routing import IntegerConverter, Map
 
+from provd.deprecated import routes as deprecated_routes
 from provd.domain.errors import NotFound
 from provd.store import activity
 from provd.store.database import Db
@@ -109,6 +110,7 @@ def create_app(parts: Parts) -> QuartTrio:
         app.register_blueprint(page.blueprint(parts))
     for page in (all_hosts, host, operation):
         app.register_blueprint(page.blueprint(parts, pages))
+    app.register_blueprint(deprecated_routes.blueprint(parts))
     app.register_blueprint(assets.blueprint())
     app.register_blueprint(api_docs.blueprint(app, pages, parts.config.dashboard_url))
     idempotency.install(app, parts.store)

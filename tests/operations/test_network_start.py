@@ -71,9 +71,9 @@ class World:
             await NetworkStart(self.power, self.trail).run((await self.host()).id)
 
     def messages(self) -> list[str]:
-        """Without those of the test itself."""
+        """Without those of the test itself, and deprecated ones."""
         found = self.fleet.store.read(lambda db: activity.after(db, 0, 100))
-        return [line.message for line in found if line.message != "a test"]
+        return [line.message for line in found if line.message != "a test" and line.event != "host.wake"]
 
 
 async def test_tries_one_driver_after_the_other(store: Store, tmp_path: Path) -> None:

@@ -115,7 +115,7 @@ async def test_a_preflight_changes_nothing(lab: World) -> None:
     view = await lab.look(host)
     assert view["verdict"] == "warning"
     assert view["erases"] == ["/dev/nvme0n1"]
-    assert {"name", "result", "message", "evidence", "advice", "overridable"} == view["checks"][0].keys()
+    assert {"name", "result", "message", "evidence", "advice", "overridable"} <= view["checks"][0].keys()
     assert of(view, "cluster")["result"] == "ok"
     assert "3 of 4 votes" in of(view, "joining")["evidence"]
     assert lab.untouched(host)

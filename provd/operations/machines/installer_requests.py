@@ -10,6 +10,7 @@ After a crash in between, the machine waits with an unchanged disk.
 """
 
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from datetime import timedelta
 from typing import TypeVar
 
@@ -19,8 +20,9 @@ from attrs import evolve
 from provd.cluster.ssh.temporary_key import KEY_LIVES
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
+from provd.deprecated.running_operations import answer_token
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.errors import CannotInstall, Invalid, MachineRefused
+from provd.domain.errors import CannotInstall, Invalid, MachineRefused, StoreError
 from provd.domain.hosts import CLOCK_TOLERANCE, Host, HostId, Mac
 from provd.domain.lifecycle import Boots, Fact, State
 from provd.domain.machines.identity import best_label
@@ -346,11 +348,18 @@ class InstallerRequests:
 
     def _machine_token(self, operation: Operation) -> Secret:
         """Authenticates reports of the machine that got the answer file."""
-        return self._seal.token(f"operations/{operation.id}/machine")
+        return self._token(operation, "machine")
 
     def _script_token(self, operation: Operation) -> Secret:
         """Authenticates only the download of the first-boot script."""
-        return self._seal.token(f"operations/{operation.id}/first-boot-script")
+        return self._token(operation, "first-boot-script")
+
+    def _token(self, operation: Operation, purpose: str) -> Secret:
+        served = self._fleet.store.read(lambda db: operations.answer(db, operation.id))
+        with suppress(StoreError):  # The sealing key was lost.
+            if served and (old := answer_token(self._seal.open(served.sealed, _answer_context(operation)))):
+                return old
+        return self._seal.token(f"operations/{operation.id}/{purpose}")
 
     def _may_be_answered(self, host: Host, state: State) -> bool:
         """Whether the host is in `state` and its operation has not ended."""

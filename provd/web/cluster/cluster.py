@@ -62,25 +62,18 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     routes = Blueprint("cluster", __name__)
     watch = parts.cluster_monitor
 
-    def view() -> ClusterView:
-        return {
-            **snapshot_view(watch.last, parts.cluster_connection.remembered()),
-            "lock": lock_view(parts.membership_lock.holder()),
-            "busy": watch.busy,
-        }
-
     @routes.get("/api/cluster")
     @endpoint
     async def show_cluster() -> ClusterView:
         """Show the last check of the cluster."""
-        return view()
+        return cluster_view(parts)
 
     @routes.post("/api/cluster")
     @endpoint
     async def check_cluster() -> ClusterView:
         """Check the cluster now."""
         await watch.look(check_ssh=True)
-        return view()
+        return cluster_view(parts)
 
     @routes.post("/api/cluster/create")
     @endpoint
@@ -118,7 +111,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def show_page() -> Response:
         page = pages.open("cluster/cluster.html")
         return page.draw(
-            cluster=view(),
+            cluster=cluster_view(parts),
             configured=parts.cluster_access.exists,
             planned=planned_view(parts),
             created=created.name if (created := parts.cluster_access.created) and created.exists else "",
@@ -129,6 +122,15 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         )
 
     return routes
+
+
+def cluster_view(parts: Parts) -> ClusterView:
+    watch = parts.cluster_monitor
+    return {
+        **snapshot_view(watch.last, parts.cluster_connection.remembered()),
+        "lock": lock_view(parts.membership_lock.holder()),
+        "busy": watch.busy,
+    }
 
 
 def planned_view(parts: Parts) -> PlannedView | None:

@@ -309,8 +309,9 @@ def _started(operation: Operation) -> Accepted[OperationView]:
 
 def _hosts(parts: Parts, found: Sequence[HostRecord], following: str | None) -> Response:
     """A `HostList` from cached JSON."""
-    body = b'{"hosts":[%s],"next":%s}\n' % (
+    body = b'{"hosts":[%s],"next":%s%s}\n' % (
         b",".join(record.json(parts) for record in found),
         json.dumps(following).encode(),
+        b',"notice":"There are more hosts: request `next`, or raise `limit`."' if following else b"",
     )
     return Response(body, content_type="application/json")

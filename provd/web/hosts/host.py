@@ -61,16 +61,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def show_host(host_id: int) -> Response:
         page, host = pages.open("hosts/host.html"), parts.fleet.host(HostId(host_id))
         server_type = parts.server_types.of(host)
-        past = read(lambda db: operations.latest(db, RECENT, host_id=host.id))
         plan, reported = plan_of(parts, host), read(lambda db: hardware.get(db, host.id))
-        facts = Facts(
-            host=host,
-            past=tuple(past),
-            plan_problem=plan if isinstance(plan, str) else "",
-            protected=parts.protection.reason(host),
-            lacks_password=lacks_password(parts, host, past[0] if past and past[0].active else None),
-            is_foreign_member=is_foreign_member(parts, host),
-        )
+        facts = facts_of(parts, host, plan)
         summary, late = outlook(facts), delay_of(parts, host, facts.running)
         note = read(lambda db: note_of(db, host))
         is_reason = any(note in reason.message for reason in late.reasons)
@@ -82,7 +74,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             late=late,
             blocked=blocked(facts),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,
-            operations=[operation_view(one) for one in past],
+            operations=[operation_view(one) for one in facts.past],
             lines=[
                 activity_view(line) for line in read(lambda db: activity.latest(db, RECENT, host_id=host.id))
             ],
@@ -110,6 +102,18 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         )
 
     return routes
+
+
+def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
+    past = parts.store.read(lambda db: operations.latest(db, RECENT, host_id=host.id))
+    return Facts(
+        host=host,
+        past=tuple(past),
+        plan_problem=plan if isinstance(plan, str) else "",
+        protected=parts.protection.reason(host),
+        lacks_password=lacks_password(parts, host, past[0] if past and past[0].active else None),
+        is_foreign_member=is_foreign_member(parts, host),
+    )
 
 
 def plan_of(parts: Parts, host: Host) -> InstallPlan | str:

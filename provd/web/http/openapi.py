@@ -128,6 +128,8 @@ def operation(rule: Rule, method: str, route: RouteClass, signature: Signature, 
         "tags": [tag_of(rule.rule)],
         "summary": " ".join(summary.split()).removesuffix("."),
     }
+    if summary.startswith("Deprecated"):
+        found["deprecated"] = True
     if description:
         found["description"] = description
     role = route.read if method in SAFE_METHODS else route.write

@@ -213,7 +213,9 @@ def install(app: Quart, config: SecurityConfig, fleet: Fleet) -> None:
             needed = route.read if request.method in SAFE_METHODS else route.write
             if not visitor.role.includes(needed):
                 authenticator.report_refusal(visitor.name, f"{request.method} {request.path} needs {needed}")
-                return refusal(403, f"{visitor.name} has the role {visitor.role}, but this needs {needed}")
+                lacks = f"{visitor.name} has the role {visitor.role}, but this needs {needed}"
+                command = "token create NAME" if visitor.by_token else "sign-in"
+                return refusal(403, f"{lacks}. Use `provd {command} --role {needed}`")
             g.visitor, g.actor, g.still_valid = visitor, visitor.name, visitor.still_valid
         if route.plane is not Plane.MACHINE and not from_our_page(request, visitor, own_origin):
             return refusal(403, "this request comes from a page that is not provd's")
@@ -320,7 +322,7 @@ def is_private(request: Request) -> bool:
 def use_https(route: RouteClass, own_origin: str) -> Response | WerkzeugResponse:
     if route.page and request.method in SAFE_METHODS:
         return redirect(own_origin + request.full_path.removesuffix("?"), 302)
-    return refusal(403, f"this needs HTTPS: use {own_origin}")
+    return refusal(403, f"this needs HTTPS: use {own_origin}, or set `https: off` in provisioning.yaml")
 
 
 # --- class and credential -------------------------------------------------------------------------

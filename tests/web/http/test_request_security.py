@@ -323,7 +323,8 @@ async def test_the_role_decides_what_a_user_can_do(store: Store, credential: Any
         assert response.status_code == status
         if status == 403:
             detail = json.loads(await response.get_data())["detail"]
-            assert detail.endswith("has the role view, but this needs operate")
+            assert "has the role view, but this needs operate" in detail
+            assert detail.endswith("--role operate`")
 
 
 async def test_repeated_refusals_are_in_the_history_once(store: Store) -> None:

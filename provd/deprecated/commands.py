@@ -1,0 +1,56 @@
+"""Deprecated behaviour of commands, and notices for scripts where it has changed."""
+
+import os
+import sys
+from collections.abc import Callable
+from functools import partial
+from typing import Any
+
+import click
+
+from provd.cli.client import Client
+from provd.cli.errors import Blocked
+
+Callback = Callable[..., None]
+
+
+def install(provd: click.Group) -> None:
+    def wrap(wrapper: Callback, *names: str) -> None:
+        for name in names:
+            command: Any = provd
+            for word in name.split():
+                command = command.commands[word]
+            command.callback = partial(wrapper, command.callback)
+
+    wrap(_without_daemon, "token create", "token list", "token revoke")
+    wrap(_without_daemon, "image list", "image verify", "image default", "image remove")
+    wrap(_without_daemon, "cluster check", "cluster forget", "preflight")
+    wrap(_ask_only_on_terminal, "image remove")
+    wrap(_explain_exit_code, "doctor", "preflight", "cluster check")
+
+
+def _without_daemon(run: Callback, /, **arguments: object) -> None:
+    context = click.get_current_context()
+    client: Client = context.obj
+    is_local = not context.find_root().params["server"] and os.access(client.config_file, os.R_OK)
+    if is_local and client.is_offline:
+        from provd.deprecated.offline_client import OfflineClient
+
+        context.obj = OfflineClient(config=client.config_file)
+    run(**arguments)
+
+
+def _ask_only_on_terminal(run: Callback, /, yes: bool, **arguments: object) -> None:
+    if not yes and not sys.stdin.isatty():
+        click.echo("Deprecated: scripts should confirm this with --yes", err=True)
+        yes = True
+    run(yes=yes, **arguments)
+
+
+def _explain_exit_code(run: Callback, /, **arguments: object) -> None:
+    try:
+        run(**arguments)
+    except click.exceptions.Exit as exc:
+        if exc.exit_code == Blocked.exit_code and not sys.stdout.isatty():
+            click.echo("A check found a problem: the exit code is 3. In provd 0.1 it was 1", err=True)
+        raise

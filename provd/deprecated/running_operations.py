@@ -1,0 +1,43 @@
+"""What an operation needs to finish if provd 0.1 started it."""
+
+import tomllib
+from datetime import datetime, timedelta
+from urllib.parse import parse_qs, urlsplit
+
+from provd.domain.text.secrets import Secret
+from provd.store import activity
+from provd.store.database import Store, copy_before_update
+
+SCHEMA = 5
+
+UPDATED = (
+    "provd was updated from 0.1, which left no record that its database is current. An installer that has no "
+    "answer file yet must be started again"
+)
+RECENT = timedelta(hours=1)
+"""If the database was in use so shortly before, operations that cannot erase anything more continue."""
+
+PVECM_ADD_LOG = """\
+if [ -e "$d/out" ]; then
+    if grep -q 'successfully added node' "$d/out"; then echo joined; else cat "$d/out" "$d/err"; fi >"$d/log"
+fi"""
+"""Writes the log of a join from the output of the `pvecm add` that 0.1 started in the directory $d."""
+
+
+def last_activity_before_update(store: Store) -> datetime | None:
+    """None unless the database comes from 0.1, and nothing has happened since its update."""
+    copy = copy_before_update(store.path, SCHEMA)
+    newest = store.read(lambda db: activity.latest(db, 1))
+    if newest and copy.exists() and newest[0].at.timestamp() <= copy.stat().st_mtime:
+        return newest[0].at
+    return None
+
+
+def answer_token(answer: bytes) -> Secret | None:
+    """The token in an answer file of 0.1, which used one random token for both URLs. None for newer files."""
+    document = tomllib.loads(answer.decode())
+    script, report = (
+        parse_qs(urlsplit(document[section]["url"]).query).get("token")
+        for section in ("first-boot", "post-installation-webhook")
+    )
+    return Secret(script[0]) if script and script == report else None
