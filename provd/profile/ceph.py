@@ -16,23 +16,56 @@ SAFE_SECONDS = 1800.0
 """How long Ceph may recover before the node can stop: another node may just be back from its own rebuild."""
 POLL_SECONDS = 10.0
 
-# On the old system. `ceph` waits for ever if no monitor or manager answers.
+RELEASES = {8: ("quincy", "reef", "squid"), 9: ("squid", "tentacle")}
+"""The releases of Ceph for each major release of Proxmox VE (pve-manager 9.2, Ceph/Releases.pm)."""
+
+# `ceph` waits for ever if no monitor or manager answers. `find_osds NODE` sets $osds; Ceph answers ENOENT for
+# a node that never had one.
+_FUNCTIONS = """\
+fail() { echo "$*" >&2; exit 1; }
+ask() {
+    timeout "${seconds:-30}" ceph "$@" && return
+    status=$?
+    [ "$status" -ne 124 ] || echo "ceph $* did not answer in time" >&2
+    return "$status"
+}
+find_osds() { osds="$(ask osd ls-tree "$1")" || [ $? -eq 2 ] || exit 1; }
+own() {
+    for daemon in "$r/var/lib/ceph/$1"/ceph-*; do [ ! -d "$daemon" ] || echo "${daemon##*/ceph-}"; done
+}
+"""
+
+# On the old system. Managers have no `ok-to-stop`: one of them must be on another node.
 _CHECK = """\
-[ -e "$r/etc/pve/ceph.conf" ] && command -v ceph >/dev/null || exit 0
-osds="$(timeout 30 ceph osd ls-tree "$(hostname)" 2>/dev/null)"
-[ -z "$osds" ] || timeout 30 ceph osd ok-to-stop $osds >/dev/null || exit
-for monitor in "$r"/var/lib/ceph/mon/ceph-*; do
-    [ ! -d "$monitor" ] || timeout 30 ceph mon ok-to-rm "${monitor##*/ceph-}" >&2 || exit
-done
+[ -e "$r/etc/pve/ceph.conf" ] || [ -n "$(own osd; own mon; own mgr; own mds)" ] || exit 0
+find_osds "$(hostname)"
+osds="$(printf '%s\\n' $osds $(own osd) | sort -nu)"
+[ -z "$osds" ] || ask osd ok-to-stop $osds >/dev/null || exit
+[ -z "$(own mds)" ] || ask mds ok-to-stop $(own mds) >&2 || exit
+if [ -n "$(own mgr)" ]; then
+    managers="$(ask mgr stat --format json)" || exit
+    active="$(echo "$managers" | sed -n 's/.*"active_name": *"\\([^"]*\\)".*/\\1/p')"
+    standby="$(echo "$managers" | sed -n 's/.*"num_standby": *\\([0-9]*\\).*/\\1/p')"
+    [ -n "$active" ] || fail "Ceph reports no active manager"
+    if own mgr | grep -qxF "$active" && [ "${standby:-0}" -lt "$(own mgr | wc -l)" ]; then
+        fail "no other node has a manager: run 'pveceph mgr create' on one"
+    fi
+fi
+for monitor in $(own mon); do ask mon ok-to-rm "$monitor" >&2 || exit; done
 echo $osds
 """
 
+_END_NOOUT = """\
+export CEPH_CONF="${PROVD_ROOT:-}/etc/pve/ceph.conf"
+seconds=10
+find_osds "$1"
+[ -z "$osds" ] || ask osd unset-group noout "$1"
+"""
+
 _LEAVE = """\
-[ $# -eq 0 ] || timeout 30 ceph osd set-group noout "$(hostname)" >&2 || exit
+[ $# -eq 0 ] || ask osd set-group noout "$(hostname)" >&2 || exit
 for kind in mon mgr mds; do
-    for daemon in "$r/var/lib/ceph/$kind"/ceph-*; do
-        [ ! -d "$daemon" ] || pveceph "$kind" destroy "${daemon##*/ceph-}" >&2 || exit
-    done
+    for name in $(own "$kind"); do pveceph "$kind" destroy "$name" >&2 || exit; done
 done
 """
 
@@ -46,21 +79,30 @@ done
 _RETURN = f"""\
 release="$1" repository="$2" host="$(hostname)"
 shift 2
-[ -e "$r/etc/pve/ceph.conf" ] || {{ echo "the cluster has no Ceph" >&2; exit 1; }}
+[ -e "$r/etc/pve/ceph.conf" ] || fail "the cluster has no Ceph"
 command -v ceph-volume >/dev/null \\
     || yes | pveceph install --version "$release" --repository "$repository" >&2 || exit
 mkdir -p "$r/etc/ceph"
 [ -e "$r/etc/ceph/ceph.conf" ] || ln -s "$r/etc/pve/ceph.conf" "$r/etc/ceph/ceph.conf"
 ceph-volume lvm activate --all >&2 || exit
-{_CREATE_DAEMONS}tries=60
-while timeout 30 ceph osd tree-from "$host" down 2>/dev/null | grep -q " osd\\\\."; do
+{_CREATE_DAEMONS}find_osds "$host"
+[ -n "$osds" ] || exit 0
+tries=60
+while :; do
+    down="$(ask osd tree-from "$host" down)" || exit
+    case "$down" in *" osd."*) ;; *) break;; esac
     tries=$((tries - 1))
-    [ "$tries" -gt 0 ] || {{ echo "some OSDs of $host did not start" >&2; exit 1; }}
+    [ "$tries" -gt 0 ] || fail "some OSDs of $host did not start"
     sleep 2
 done
-timeout 30 ceph osd unset-group noout "$host" >&2 || exit
-echo $(timeout 30 ceph osd ls-tree "$host" | sed "s/^/osd./")
+ask osd unset-group noout "$host" >&2 || exit
+printf 'osd.%s ' $osds
 """
+
+
+async def check_safe(run: Run) -> Sequence[str]:
+    """Returns the host's OSDs. Raises `ProfileFailed` unless Ceph says that it can do without the host."""
+    return (await run_script(run, _FUNCTIONS + _CHECK)).split()
 
 
 async def until_safe(run: Run, report: Callable[[str], Awaitable[None]]) -> Sequence[str]:
@@ -69,7 +111,7 @@ async def until_safe(run: Run, report: Callable[[str], Awaitable[None]]) -> Sequ
     with trio.move_on_after(SAFE_SECONDS):
         while True:
             try:
-                return (await run_script(run, _CHECK)).split()
+                return await check_safe(run)
             except ProfileFailed as exc:
                 if not problem:  # later ones only have other numbers
                     await report(f"waiting until Ceph can do without this host: {exc}")
@@ -80,12 +122,12 @@ async def until_safe(run: Run, report: Callable[[str], Awaitable[None]]) -> Sequ
 
 async def stop_ceph(run: Run, osds: Sequence[str]) -> None:
     """Raises `ProfileFailed`."""
-    await run_script(run, _LEAVE, *osds)
+    await run_script(run, _FUNCTIONS + _LEAVE, *osds)
 
 
 def end_noout_command(node: str) -> str:
     """End `noout`, on any member: Ceph then replaces the data of OSDs that stay away."""
-    return shell('timeout 10 ceph -c "${PROVD_ROOT:-}/etc/pve/ceph.conf" osd unset-group noout "$1"', node)
+    return shell(_FUNCTIONS + _END_NOOUT, node)
 
 
 async def create_daemons(run: Run, daemons: Sequence[str]) -> None:
@@ -95,4 +137,4 @@ async def create_daemons(run: Run, daemons: Sequence[str]) -> None:
 
 def start_ceph(release: str, daemons: Sequence[str], repository: str) -> Callable[[Run], Awaitable[str]]:
     """Returns the OSDs."""
-    return lambda run: run_script(run, _RETURN, release, repository, *daemons)
+    return lambda run: run_script(run, _FUNCTIONS + _RETURN, release, repository, *daemons)

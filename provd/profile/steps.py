@@ -103,7 +103,7 @@ def steps_of(profile: Profile, old: Settings | None = None) -> Iterator[Step]:
     if release:
         yield Step(
             title=START_CEPH,
-            take=start_ceph(release, daemons, profile.repositories or Repositories.ENTERPRISE),
+            take=start_ceph(release, daemons, profile.repositories or Repositories.NO_SUBSCRIPTION),
             advice="The data of its OSDs is untouched. Continue as in deploy/docs/profile.md#ceph",
             seconds=1200,
             state=State.JOINING,

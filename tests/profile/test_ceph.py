@@ -12,6 +12,7 @@ CEPH = """
 cd "$PROVD_ROOT/run"
 case "$*" in
     "osd ls-tree pve3") printf '4\\n5\\n';;
+    "mgr stat --format json") echo '{"epoch":6,"available":true,"active_name":"pve3","num_standby":1}';;
     "osd ok-to-stop 4 5")
         if [ -e degraded ]; then
             rm -f "$(cat degraded)"
@@ -87,3 +88,46 @@ async def test_the_osds_return(host: FakeRoot) -> None:
         "ceph osd tree-from pve3 down",
         "ceph osd unset-group noout pve3",
     ]
+
+
+def answer(host, command, reply):
+    host.program("ceph", f'case "$*" in "{command}"*) {reply}; exit;; esac\n{CEPH}')
+
+
+@pytest.mark.parametrize(
+    ("command", "reply", "problem"),
+    [
+        *(
+            (command, "exit 124", f"ceph {command}.* did not answer in time")
+            for command in ("osd ls-tree", "osd ok-to-stop", "mon ok-to-rm", "mds ok-to-stop", "mgr stat")
+        ),
+        ("osd ls-tree", "echo 'error connecting to the cluster' >&2; exit 1", "error connecting"),
+        ("mds ok-to-stop pve3", "echo 'Error EBUSY: no standby' >&2; exit 16", "EBUSY"),
+        ("mgr stat", """echo '{"active_name":"pve3","num_standby":0}'""", "no other node has a manager"),
+        ("mgr stat", "true", "no active manager"),
+    ],
+)
+async def test_only_a_clear_yes_is_safe(host, command, reply, problem):
+    (host.root / "var/lib/ceph/mds/ceph-pve3").mkdir(parents=True)
+    answer(host, command, reply)
+    with pytest.raises(ProfileFailed, match=problem):
+        await ceph.check_safe(host.run)
+
+
+async def test_osds_outside_the_bucket_of_the_host_count(host):
+    (host.root / "var/lib/ceph/osd/ceph-7").mkdir(parents=True)
+    assert await ceph.check_safe(host.run) == ["4", "5", "7"]
+
+
+async def test_a_node_without_osds_has_no_noout(host):
+    answer(host, "osd ls-tree", "exit 2")
+    await ceph.stop_ceph(host.run, await ceph.check_safe(host.run))
+    assert await ceph.start_ceph("squid", ["mon"], "enterprise")(host.run) == ""
+    assert (await host.run(ceph.end_noout_command("pve3"))).exit_status == 0
+    assert not [call for call in host.calls() if "noout" in call]
+
+
+async def test_osds_are_not_up_because_ceph_is_silent(host):
+    answer(host, "osd tree-from", "exit 124")
+    with pytest.raises(ProfileFailed, match="did not answer"):
+        await ceph.start_ceph("squid", [], "enterprise")(host.run)

@@ -3,23 +3,25 @@
 The OSDs of a machine are on its data disks, see `deploy.lab.machine.data_disks`.
 """
 
+import json
 import sys
 
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.services import cluster_of
 
-BUSY = 16
+NOT_FOUND, BUSY = 2, 16
 
 
 def ceph(machine: Machine, words: list[str]) -> int:
     """Returns the exit status."""
-    if words[0] == "-c":
-        words = words[2:]
     match words:
         case ["--version"]:
             print("ceph version 19.2.3 (c92aebb2) squid (stable)")
-        case ["osd", "ls-tree", _]:
-            print("\n".join(name.removeprefix("ceph-") for name in _osds(machine)))
+        case ["osd", "ls-tree", node]:
+            return _list_osds(machine, node)
+        case ["mgr", "stat", "--format", "json"]:
+            active, *standby = cluster_of(machine).read().ceph_nodes
+            print(json.dumps({"available": True, "active_name": active, "num_standby": len(standby)}))
         case ["osd", "tree-from", _, "down"]:
             running = machine.path("/var/lib/ceph/osd")
             print(
@@ -27,7 +29,7 @@ def ceph(machine: Machine, words: list[str]) -> int:
                     f" hdd osd.{name[5:]} down" for name in _osds(machine) if not (running / name).exists()
                 )
             )
-        case ["osd", "ok-to-stop", *_] | ["mon", "ok-to-rm", _]:
+        case ["osd" | "mds", "ok-to-stop", *_] | ["mon", "ok-to-rm", _]:
             if away := set(cluster_of(machine).read().ceph_noout) - {machine.read().hostname}:
                 sys.stderr.write(f"Error EBUSY: unsafe to stop osd(s) at this time, without {away}\n")
                 return BUSY
@@ -55,6 +57,21 @@ def ceph_volume(machine: Machine, words: list[str]) -> int:
     assert words == ["lvm", "activate", "--all"], f"not simulated: {words}"
     for name in _osds(machine):
         machine.path(f"/var/lib/ceph/osd/{name}").mkdir(parents=True, exist_ok=True)
+    return 0
+
+
+def _list_osds(machine: Machine, node: str) -> int:
+    """Ceph also knows the OSDs of a node that is away."""
+    if node == machine.read().hostname:
+        found = [name.removeprefix("ceph-") for name in _osds(machine)]
+    else:
+        found = [
+            str(number) for number, name in enumerate(cluster_of(machine).read().ceph_nodes) if name == node
+        ]
+    if not found:
+        sys.stderr.write(f'Error ENOENT: "{node}" does not exist\n')
+        return NOT_FOUND
+    print("\n".join(found))
     return 0
 
 
