@@ -64,8 +64,8 @@ systemctl start corosync pve-cluster || fail "corosync did not start, see \\`jou
 echo "{WAITING_FOR_QUORUM}"
 since=
 while :; do
-    if LC_ALL=C timeout 5 corosync-quorumtool -s 2>&1 | grep -q '^Quorate: *Yes'; then
-        timeout -s KILL 5 test -e "$r/etc/pve/pve-root-ca.pem" && break
+    if LC_ALL=C timeout --foreground 5 corosync-quorumtool -s 2>&1 | grep -q '^Quorate: *Yes'; then
+        timeout --foreground -s KILL 5 test -e "$r/etc/pve/pve-root-ca.pem" && break
         since="${{since:-$(date +%s)}}"
     fi
     if [ -n "$since" ] && [ $(($(date +%s) - since)) -ge "$2" ]; then
