@@ -11,6 +11,7 @@ from provd.domain.hosts import HostOptions, StaticAddress
 from provd.domain.installation.network import Management, Special, find_management
 from provd.domain.installation.profile import NO_PROFILE, Profile
 from provd.domain.text.input_parser import InputErrors, new_parser, parse, show_path
+from provd.profile.cards import Card, read_cards
 from provd.profile.scripts import Run
 
 _READ = """\
@@ -42,6 +43,8 @@ class Present:
     """The options of the host, with its present settings."""
     problems: Sequence[str]
     """What a profile cannot have."""
+    management_ports: frozenset[str] = frozenset()
+    """The interfaces that carry the management address without a VLAN tag."""
 
 
 async def read_present(run: Run, options: HostOptions) -> Present:
@@ -54,7 +57,7 @@ async def read_present(run: Run, options: HostOptions) -> Present:
         management = find_management(network)
     except Invalid as exc:
         raise ProfileFailed(str(exc)) from exc
-    interfaces, problems = _interfaces(network, management)
+    interfaces, problems = _interfaces(_with_new_names(network, await read_cards(run)), management)
     own_arguments = [word for word in arguments.split() if not _USUAL_ARGUMENTS.fullmatch(word)]
     given = {
         "network": interfaces,
@@ -72,7 +75,26 @@ async def read_present(run: Run, options: HostOptions) -> Present:
             problems += [f"{show_path(path)} {reason}" for path, reason in exc.found]
     servers = profile.dns or (management.gateway,)
     address = StaticAddress(cidr=management.address, gateway=management.gateway, dns=servers[0])
-    return Present(options=evolve(options, address=address, profile=profile), problems=problems)
+    return Present(
+        options=evolve(options, address=address, profile=profile),
+        problems=problems,
+        management_ports=_management_ports(interfaces),
+    )
+
+
+def _with_new_names(network: str, cards: Sequence[Card]) -> str:
+    """An interfaces file with the names that the cards get in a new installation."""
+    names = {card.name: card.new_name for card in cards}
+    return re.sub(r"[\w-]+", lambda word: names.get(word[0]) or word[0], network)
+
+
+def _management_ports(interfaces: Sequence[Mapping[str, object]]) -> frozenset[str]:
+    found = {str(one["name"]) for one in interfaces if one.get("address") is Special.MANAGEMENT}
+    for key in ("bridge_ports", "bond_slaves"):
+        for interface in interfaces:
+            if interface["name"] in found and isinstance(ports := interface.get(key), list):
+                found.update(ports)
+    return frozenset(found)
 
 
 def _interfaces(text: str, management: Management) -> tuple[Sequence[Mapping[str, object]], list[str]]:

@@ -51,3 +51,22 @@ async def test_names_what_a_profile_cannot_have(host: FakeRoot) -> None:
     host.put("etc/network/interfaces", "")
     with pytest.raises(ProfileFailed, match="no interface in /etc/network/interfaces"):
         await read(host, HostOptions())
+
+
+@pytest.mark.parametrize(
+    ("udev", "name"),
+    [
+        ("ID_NET_NAME_PATH=enp2s0", "enp2s0"),
+        ("ID_NET_NAME_PATH=enp2s0 ID_NET_NAME_ONBOARD=eno1", "eno1"),
+        ("ID_BUS=usb ID_NET_NAME_PATH=enp0s2u1 ID_NET_NAME_MAC=enx020000000003", "enx020000000003"),
+    ],
+)
+async def test_a_pinned_name_becomes_that_of_a_new_installation(host, udev, name):
+    host.put("sys/class/net/nic0/device", "")
+    host.put("sys/class/net/nic0/address", "02:00:00:00:00:03\n")
+    host.program("udevadm", f"printf '%s\\n' {udev}")
+    bridge = "iface vmbr0 inet static\n address 10.9.0.21/24\n gateway 10.9.0.1\n bridge-ports nic0.5\n"
+    host.put("etc/network/interfaces", bridge)
+    present = await read_present(host.run, HostOptions())
+    assert present.options.profile.network[0].bridge_ports == (f"{name}.5",)
+    assert name not in present.management_ports
