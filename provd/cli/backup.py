@@ -15,7 +15,7 @@ from provd.cli.output import confirm, yes_option
 def backup(client: Client, file: Path) -> None:
     """Save the database to a file, also while provd runs.
 
-    The copy does not contain the sealing key or the installer images.
+    The copy does not contain the configuration, the sealing key or the installer images.
     """
     new = file.with_name(f"{file.name}.new")
     try:
@@ -33,7 +33,10 @@ def backup(client: Client, file: Path) -> None:
         new.replace(file)
     finally:
         new.unlink(missing_ok=True)
-    click.echo(f"Saved the database to {file}. The sealing key and the images are not in it", err=True)
+    click.echo(
+        f"Saved the database to {file}. The configuration, the sealing key and the images are not in it",
+        err=True,
+    )
 
 
 @click.command()
@@ -44,14 +47,18 @@ def restore(client: Client, file: Path, yes: bool) -> None:
     """Replace the database with a backup. Stop provd first.
 
     Operations that were running at the time of the backup are paused, and browsers are signed out.
+    The command lists what this machine still lacks, such as the sealing key and the images.
     """
+    from provd.cli.after_restore import find_missing
     from provd.cli.offline import restore_backup
 
     confirm("This replaces provd's database on this machine. Continue?", yes)
     kept, paused = restore_backup(client.config_file, file)
-    click.echo(f"Restored {file}. The previous database is {kept}", err=True)
+    click.echo(f"Restored {file}" + (f". The previous database is {kept}" if kept else ""), err=True)
     for operation in paused:
         click.echo(f"Paused: {operation}", err=True)
     click.echo(
         "API tokens that were revoked after the backup are valid again: see `provd token list`", err=True
     )
+    for missing in find_missing(client.config_file):
+        click.echo(f"Missing: {missing}", err=True)

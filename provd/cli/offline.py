@@ -152,8 +152,8 @@ def save_backup(file: Path, target: IO[bytes]) -> None:
             copyfileobj(source, target)
 
 
-def restore_backup(file: Path, backup: Path) -> tuple[Path, list[str]]:
-    """Returns where the replaced database is, and the paused operations."""
+def restore_backup(file: Path, backup: Path) -> tuple[Path | None, list[str]]:
+    """Returns where the replaced database is, if there was one, and the paused operations."""
     config = load_config(file, os.environ)
     state_dir = config.paths.state_dir
     with ExitStack() as stack:
@@ -169,5 +169,6 @@ def restore_backup(file: Path, backup: Path) -> tuple[Path, list[str]]:
         for suffix, source in sources.items():
             with (directory / f"{backup.name}{suffix}").open("wb") as target:
                 copyfileobj(source, target)
-        paused = restore(directory / backup.name, database_path(config))
-    return state_dir / KEPT, [f"{one.kind} {one.id} of {one.hostname}" for one in paused]
+        kept = state_dir / KEPT if database_path(config).exists() else None
+        paused = restore(directory / backup.name, database_path(config), original=backup)
+    return kept, [f"{one.kind} {one.id} of {one.hostname}" for one in paused]

@@ -16,7 +16,7 @@ import os
 import re
 import secrets
 import shutil
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from hashlib import sha256
 from pathlib import Path
@@ -28,10 +28,11 @@ from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
 from provd.images import iso
 from provd.images.disk import age, locked, need_room, open_source, sync
 from provd.images.drivers import DRIVERS, OLD_DRIVERS, write_drivers
-from provd.images.installer_files import INITRD, ISO, KERNEL, LARGEST_ISO
+from provd.images.installer_files import INITRD, ISO, KERNEL, LARGEST_ISO, Found, find
 from provd.images.iso import ProxmoxIso, patched
 from provd.images.iso9660 import Entry, Volume
 from provd.images.signed_loaders import signed_loaders
+from provd.store.images import Image
 from provd.system.files import sync_path
 
 log = logging.getLogger("provd.images")
@@ -46,6 +47,8 @@ KEPT_SECONDS = 24 * 3600.0
 """How long an interrupted import can be resumed."""
 PATIENCE_SECONDS = 0.2
 """Tolerates other processes that only check the lock."""
+
+IMPORT_AGAIN = "Import the same ISO again with `provd image import FILE.iso`, or on the page Images."
 
 IMPORT, TRASH = ".import-", ".trash-"
 TOOLS = "tools"
@@ -177,7 +180,7 @@ class ImageFiles:
             draft.unlink(missing_ok=True)
 
     def publish(self, partial: Path, name: str) -> None:
-        """Rename the directory to its final name. The caller makes sure that no image has this name.
+        """Rename the directory to its final name. The caller makes sure that no intact image has it.
 
         An existing directory without a database row is left over from a power failure and is replaced.
         """
@@ -209,6 +212,21 @@ class ImageFiles:
                     self.discard(path)
 
     # --- verify and list ---
+
+    def find(self, image: Image) -> Sequence[Found]:
+        """Its kernel, initrd and ISO, without reading them. Raises `BadImage`."""
+        kernel, initrd, disc = (find(self.of(image.name) / name) for name in (KERNEL, INITRD, ISO))
+        if disc.size < image.size:
+            raise BadImage(f"{disc.path} is truncated")
+        return kernel, initrd, disc
+
+    def problem(self, image: Image) -> str:
+        """Why `find` fails, as a sentence. Empty: it does not."""
+        try:
+            self.find(image)
+        except BadImage as exc:
+            return f"The image {image.name} is incomplete: {exc}."
+        return ""
 
     def verify(self, name: str, prepared_sha256: str, mode_offset: int, tick: Tick) -> None:
         """Compare the whole image with its checksum. Raises `BadImage` for the first difference."""

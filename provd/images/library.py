@@ -65,7 +65,7 @@ class ImageLibrary:
         there = self.files.names()
         return [
             *(
-                f"{self.directory / name} is missing. Remove the image {name}"
+                f"{self.directory / name} is missing. Import its ISO again, or remove the image {name}"
                 for name in sorted(listed - there)
             ),
             *(
@@ -94,6 +94,8 @@ class ImageLibrary:
     ) -> Image:
         """Import the ISO at an absolute path. `move` moves the file instead of copying it.
 
+        The ISO of a listed image whose files are missing or damaged restores them.
+
         Raises `BadImage` if it is not a Proxmox ISO or has the wrong SHA-256, `Conflict` if the name is in
         use, and `Refused` for other problems with the file or disk.
         """
@@ -106,11 +108,22 @@ class ImageLibrary:
         def work() -> Image:
             with open_source(source) as file:
                 found = iso.inspect(file)
-            final = parse_name(wanted or found.name)
-            trio.from_thread.run_sync(self._must_be_new, final)
+            known = trio.from_thread.run_sync(self.everything)
+            alike = [one for one in known if (one.release, one.size) == (found.release, found.size)]
+            lost = (one.name for one in alike if one.product == found.product and self.files.problem(one))
+            final = parse_name(wanted or next(lost, found.name))
+            former = next((one for one in known if one.name == final), None)
+            # The name is checked before gigabytes are copied.
+            if former is not None and (former not in alike or self._is_intact(former)):
+                raise Conflict(f"the image {final} already exists. Remove it first or use another name")
             with self.files.partial(final) as partial:
                 try:
                     prepared = self.files.prepare(source, partial, expected, tick, move=move)
+                    if former is not None and prepared.sha256 != former.sha256:
+                        raise BadImage(
+                            f"the image {final} is from another ISO, with the SHA-256 {former.sha256}. "
+                            "Import that one, or use another name"
+                        )
                 except BaseException as exc:
                     if move or isinstance(exc, BadImage):
                         # The partial copy cannot be reused.
@@ -127,7 +140,7 @@ class ImageLibrary:
                 )
                 self.files.publish(partial, final)
                 try:
-                    return trio.from_thread.run(self._enter, new, make_default, by)
+                    return trio.from_thread.run(self._enter, new, former, make_default, by)
                 except BaseException:
                     self.files.unpublish(partial, final)
                     raise
@@ -224,9 +237,13 @@ class ImageLibrary:
 
     # --- inside ---
 
-    async def _enter(self, new: NewImage, make_default: bool, by: str) -> Image:
+    async def _enter(self, new: NewImage, former: Image | None, make_default: bool, by: str) -> Image:
         def enter(change: Change) -> None:
-            image = images.add(change.db, new, change.at)
+            image = (
+                images.set_files(change.db, former.id, new)
+                if former
+                else images.add(change.db, new, change.at)
+            )
             if make_default:
                 images.set_default(change.db, image.id)
             image = images.get(change.db, image.id)
@@ -244,10 +261,12 @@ class ImageLibrary:
             await self.fleet.change(enter)
         return self.named(new.name)
 
-    def _must_be_new(self, name: str) -> None:
-        """Check the name before copying gigabytes."""
-        if self.fleet.store.read(lambda db: images.find(db, name)) is not None:
-            raise Conflict(f"the image {name} already exists. Remove it first or use another name")
+    def _is_intact(self, image: Image) -> bool:
+        try:
+            self.files.verify(image.name, image.prepared_sha256, image.mode_offset, watched(None))
+        except BadImage:
+            return False
+        return True
 
     async def _in_thread(self, work: Callable[[], T]) -> T:
         try:

@@ -59,6 +59,15 @@ def add(db: Db, image: NewImage, at: datetime) -> Image:
     return get(db, cursor.lastrowid or 0)
 
 
+def set_files(db: Db, image_id: int, new: NewImage) -> Image:
+    """After its ISO was imported again: another release of provd may prepare it differently."""
+    db.execute(
+        "UPDATE images SET mode_offset = ?, prepared_sha256 = ? WHERE id = ?",
+        (new.mode_offset, new.prepared_sha256, image_id),
+    )
+    return get(db, image_id)
+
+
 def get(db: Db, image_id: int) -> Image:
     row = db.execute("SELECT * FROM images WHERE id = ?", (image_id,)).fetchone()
     if row is None:

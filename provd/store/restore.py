@@ -3,6 +3,7 @@
 import sqlite3
 from collections.abc import Sequence
 from contextlib import closing
+from itertools import count
 from pathlib import Path
 
 from provd.domain.activity import Event, NewActivity
@@ -16,11 +17,11 @@ from provd.system.files import sync_path
 REASON = "the database was restored from a backup"
 
 KEPT = "provd.before-restore.db"
-"""The replaced database."""
+"""The replaced database. Those of earlier restores get a number."""
 
 
-def restore(backup: Path, database: Path) -> Sequence[Operation]:
-    """Returns the paused operations. provd must not run.
+def restore(backup: Path, database: Path, *, original: Path | None = None) -> Sequence[Operation]:
+    """Returns the paused operations. provd must not run. Errors name `original` if `backup` is its copy.
 
     Raises `StoreError`. In that case `database` is unchanged.
     """
@@ -28,7 +29,7 @@ def restore(backup: Path, database: Path) -> Sequence[Operation]:
     try:
         with closing(sqlite3.connect(f"{backup.absolute().as_uri()}?mode=ro", uri=True)) as source:
             if not source.execute("SELECT 1 FROM sqlite_master WHERE name = 'operations'").fetchone():
-                raise StoreError(f"{backup} is not a database of provd")
+                raise StoreError("it is not a database of provd")
             back_up(source, new)
         with closing(connect(new)) as db:
             migrate(db, migrations())
@@ -41,8 +42,10 @@ def restore(backup: Path, database: Path) -> Sequence[Operation]:
             _keep(database)
         new.replace(database)
         sync_path(database.parent)
-    except (OSError, sqlite3.Error) as exc:
-        raise StoreError(f"cannot restore {backup}: {exc}") from exc
+    except (OSError, sqlite3.Error, StoreError) as exc:
+        # The message around an error of SQLite names a temporary file.
+        cause = exc.__cause__ if isinstance(exc.__cause__, sqlite3.Error) else exc
+        raise StoreError(f"cannot restore {original or backup}: {cause}") from exc
     finally:
         for leftover in _files(new):
             leftover.unlink(missing_ok=True)
@@ -52,8 +55,10 @@ def restore(backup: Path, database: Path) -> Sequence[Operation]:
 def _keep(database: Path) -> None:
     """Link the current database to `KEPT`. Its write-ahead log must not be applied to the new one."""
     kept = database.with_name(KEPT)
-    for file in _files(kept):
-        file.unlink(missing_ok=True)
+    older = next(path for n in count(1) if not (path := kept.with_suffix(f".{n}.db")).exists())
+    for file, target in zip(_files(kept), _files(older), strict=True):
+        if file.exists():
+            file.replace(target)
     kept.hardlink_to(database)
     for log, kept_log in list(zip(_files(database), _files(kept), strict=True))[1:]:
         if log.exists():

@@ -35,3 +35,16 @@ def of(db: Db, operation_id: OperationId) -> SavedSettings | None:
     return SavedSettings(
         saved_at=moment(row["saved_at"]), sealed_archive=row["sealed_archive"], missing=row["missing"]
     )
+
+
+def seal_context(operation_id: OperationId) -> str:
+    return f"saved_settings/{operation_id}"
+
+
+def newest_by_host(db: Db) -> dict[str, OperationId]:
+    """The operation that has last saved settings, by the name of each registered host."""
+    rows = db.execute(
+        """SELECT hostname, max(id) AS id FROM saved_settings JOIN operations ON id = operation_id
+            WHERE host_id IS NOT NULL GROUP BY host_id"""
+    )
+    return {row["hostname"]: OperationId(row["id"]) for row in rows}

@@ -303,7 +303,9 @@ async def test_reports_an_image_without_directory(library: ImageLibrary, iso: Pa
     """It can be removed."""
     await library.import_iso(iso, by="anna")
     os.rename(library.directory / NAME, library.directory.parent / "gone")
-    assert library.problems() == [f"{library.directory / NAME} is missing. Remove the image {NAME}"]
+    assert library.problems() == [
+        f"{library.directory / NAME} is missing. Import its ISO again, or remove the image {NAME}"
+    ]
     with pytest.raises(BadImage, match="incomplete"):
         await library.verify(NAME, "anna")
     await library.remove(NAME, "anna")
@@ -571,3 +573,22 @@ def test_rate_and_time_left() -> None:
     for second in range(11, 21):
         progress.at(1000 + (second - 10) * 10, 2000, float(second))
     assert progress.rate == pytest.approx(10, rel=0.4)
+
+
+@pytest.mark.parametrize("name", [NAME, "own-name"])
+async def test_the_same_iso_restores_missing_files(library, iso, name):
+    image = await library.import_iso(iso, by="anna", name=name)
+    library.files.discard(library.files.of(name))
+    assert await library.import_iso(iso, by="anna") == image
+    assert await library.verify(name, "anna") == image
+
+
+async def test_only_the_same_iso_repairs_a_damaged_image(library, iso, tmp_path):
+    image = await library.import_iso(iso, by="anna")
+    (library.files.of(NAME) / "vmlinuz").write_bytes(b"damaged")
+    other = tmp_path / "other.iso"
+    other.write_bytes(iso.read_bytes().replace(bytes(range(256)) * 1000, bytes(256_000), 1))
+    with pytest.raises(BadImage, match=f"another ISO, with the SHA-256 {image.sha256}"):
+        await library.import_iso(other, by="anna")
+    await library.import_iso(iso, by="anna")
+    assert await library.verify(NAME, "anna") == image

@@ -128,3 +128,13 @@ def test_copies_the_database_before_a_migration(tmp_path: Path) -> None:
     with open_store(path) as store:
         assert store.read(schema_version) == len(steps)
     assert [file.name for file in tmp_path.glob("*schema*")] == [copy.name]
+
+
+async def test_a_second_restore_keeps_the_database_from_before_the_first(store, tmp_path):
+    save(store, tmp_path / "backup")
+    await arm(store)
+    store.close()
+    for _ in range(2):
+        restore(tmp_path / "backup", store.path)
+    with open_store(tmp_path / "provd.before-restore.1.db") as first:
+        assert first.read(hosts.hostnames) == {"nuc1"}

@@ -32,20 +32,20 @@ class PowerPasswords:
         power.keep_passwords(db, host.id, [driver.key for driver in drivers])
         for driver in drivers:
             if driver.password is not None:
-                sealed = self.seal.seal(driver.password.reveal().encode(), _context(host, driver))
+                sealed = self.seal.seal(
+                    driver.password.reveal().encode(), power.seal_context(host.id, driver.key)
+                )
                 power.put_password(db, host.id, driver.key, sealed)
 
     def find(self, store: Store, host: Host, driver: Settings) -> Secret:
         """Empty: it has none. Raises `PowerFailed`."""
         if host.options.power:
             sealed = store.read(lambda db: power.password(db, host.id, driver.key))
-            return Secret(self.seal.open(sealed, _context(host, driver)).decode() if sealed else "")
+            return Secret(
+                self.seal.open(sealed, power.seal_context(host.id, driver.key)).decode() if sealed else ""
+            )
         try:
             name = f"power-{host.server_type}"
             return read_credential(driver.password_file, name, self.credentials_dir) or Secret("")
         except ConfigError as exc:
             raise PowerFailed(str(exc)) from exc
-
-
-def _context(host: Host, driver: Settings) -> str:
-    return f"hosts/{host.id}/power/{driver.key}"

@@ -47,3 +47,13 @@ def keep_passwords(db: Db, host_id: HostId, drivers: Iterable[str]) -> None:
         "DELETE FROM power_passwords WHERE host_id = ? AND driver NOT IN (SELECT value FROM json_each(?))",
         (host_id, json.dumps(list(drivers))),
     )
+
+
+def seal_context(host_id: HostId, driver: str) -> str:
+    return f"hosts/{host_id}/power/{driver}"
+
+
+def all_passwords(db: Db) -> list[tuple[str, str, bytes]]:
+    """The host name, seal context and sealed value of each."""
+    rows = db.execute("SELECT hostname, id, driver, sealed FROM power_passwords JOIN hosts ON id = host_id")
+    return [(row["hostname"], seal_context(row["id"], row["driver"]), row["sealed"]) for row in rows]
