@@ -16,6 +16,7 @@ import click
 from provd.cli.errors import Blocked, Failed, NotAccepted, Unreachable, WrongUse
 from provd.domain.text.untrusted_json import one_line
 from provd.system.local_socket import SERVICE, socket_path
+from provd.system.small_files import LARGEST_CERTIFICATES, read_file
 
 if TYPE_CHECKING:
     from provd.system.command_http import Client as HttpClient
@@ -61,7 +62,7 @@ class Client:
         if given.startswith("/") or (self._config is not None and not given):
             return None
         try:
-            saved: Json = json.loads(login_file().read_text())
+            saved: Json = json.loads(read_file(login_file(), LARGEST_CERTIFICATES))
         except FileNotFoundError:
             saved = {}
         except (OSError, ValueError) as exc:

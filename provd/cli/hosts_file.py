@@ -13,6 +13,7 @@ from provd.cli.output import WIDEST, confirm, output_option, print_json, print_t
 from provd.domain.checks import blocked, check_view
 from provd.domain.errors import ConfigError
 
+LARGEST_FILE = 1024 * 1024
 FORMATS = {
     "yaml": "/api/hosts/export",
     "json": "/api/hosts/export",
@@ -33,9 +34,13 @@ def apply(client: Client, file: IO[bytes], dry_run: bool, yes: bool, output: str
     YAML or JSON as `provd export` writes it, or - for stdin.
     """
     from provd.config.yaml_file import Document
+    from provd.domain.text.input_parser import MAX_ITEMS
+    from provd.operations.declared_hosts import HostsFile
 
-    document = Document(Path(file.name), file.read())
-    hosts = document.parse(dict)
+    document = Document(Path(file.name), file, LARGEST_FILE)
+    if ("hosts", MAX_ITEMS) in document.lines:
+        raise ConfigError(f"{file.name}: has more than {MAX_ITEMS} hosts. Split it into several files")
+    hosts = document.as_json(HostsFile)
     try:
         plan = client.post("/api/hosts/apply", hosts, dry_run="true")
     except WrongUse as exc:

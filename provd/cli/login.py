@@ -16,6 +16,7 @@ import click
 from provd.cli.client import Client, Json, login_file
 from provd.cli.errors import Failed, Unreachable, WrongUse
 from provd.cli.output import confirm, yes_option
+from provd.domain.errors import Invalid
 
 POLL_SECONDS = 1.0
 
@@ -71,12 +72,21 @@ def trusted_certificate(url: str, expected: str | None, yes: bool) -> str:
         if not sys.stdin.isatty():
             raise WrongUse("Confirm the certificate with --fingerprint")
         click.confirm("Is it the same?", abort=True, err=True)
-    elif expected.replace(":", "").upper() != found.replace(":", ""):
+    elif not is_same(expected, found):
         raise Failed(
             f"The certificate of {url} does not match --fingerprint: its SHA-256 is {found}. Someone may "
             "intercept the connection"
         )
     return certificate
+
+
+def is_same(typed: str, found: str) -> bool:
+    from provd.config.fields import fingerprint
+
+    try:
+        return fingerprint(typed) == found
+    except Invalid:
+        return False
 
 
 def ask_for_token(client: Client, url: str) -> str:

@@ -6,7 +6,7 @@ import sys
 import textwrap
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
-from typing import Any, TypeVar
+from typing import IO, Any, TypeVar
 
 import click
 from click.shell_completion import CompletionItem
@@ -14,6 +14,7 @@ from click.shell_completion import CompletionItem
 from provd.cli.client import Client
 from provd.cli.errors import WrongUse
 from provd.domain.text.wording import duration
+from provd.system.small_files import LARGEST_CREDENTIAL, decode_text
 
 Command = TypeVar("Command", bound=Callable[..., Any])
 
@@ -67,12 +68,23 @@ test_option = click.option(
 password_option = click.option(
     "--password-file",
     "password",
-    type=click.File(),
+    type=click.File("rb"),
     metavar="FILE",
-    callback=lambda _context, _option, file: file.readline().rstrip("\n") if file else None,
+    callback=lambda _context, _option, file: read_password(file) if file else None,
     help="The cluster's root password, if provd does not know it; - for stdin.",
 )
 host_argument = click.argument("host", shell_complete=complete_host)
+
+
+def read_password(file: IO[bytes]) -> str:
+    """The first line. The rest of stdin may have the answers to questions."""
+    line = file.readline(LARGEST_CREDENTIAL + 1)
+    if len(line) > LARGEST_CREDENTIAL:
+        raise click.BadParameter(f"its first line is larger than {LARGEST_CREDENTIAL} bytes")
+    try:
+        return decode_text(line.removesuffix(b"\n")).rstrip("\r\t")
+    except UnicodeDecodeError as exc:
+        raise click.BadParameter("it is not UTF-8 text") from exc
 
 
 def confirm(question: str, yes: bool) -> None:

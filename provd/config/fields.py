@@ -14,15 +14,20 @@ WEB_URL = re.compile(
     r"https?://(?P<host>\[[0-9A-Fa-f:.]+\]|[A-Za-z0-9._-]+)(:(?P<port>[1-9][0-9]{0,4}))?"
     r"(?P<path>(/[A-Za-z0-9!$&'()*+,;=:@._~-]*)*)"
 )
-UNITS = {"": 1, "s": 1, "m": 60, "h": 3600}
+UNITS = {"s": 1, "m": 60, "h": 3600, "d": 24 * 3600}
+DURATION = re.compile(
+    "".join(
+        rf"((?P<{names[0]}>[0-9]{{1,9}}(\.[0-9]{{1,9}})?)\s?({names})\s?)?"
+        for names in ("d|days?", "h|hrs?|hours?", "m|mins?|minutes?", "s|secs?|seconds?")
+    )
+)
 LONGEST_DEADLINE = 7 * 24 * 3600
 
 
 def on_or_off(value: object) -> bool:
-    """YAML reads on and off as booleans unless they are in quotes."""
-    if value not in ("on", "off") and not isinstance(value, bool):
+    if not isinstance(value, bool):
         raise Invalid("must be on or off")
-    return value in ("on", True)
+    return value
 
 
 def port(value: object) -> int:
@@ -103,9 +108,9 @@ def machine_address(text: str) -> IPAddress:
 
 
 def fingerprint(text: str) -> str:
-    """SHA-256 of a certificate: 32 upper-case pairs with colons."""
-    digits = text.upper()
-    pairs = digits.split(":") if ":" in digits else re.findall("..?", digits)
+    """SHA-256 of a certificate: 32 upper-case pairs with colons. Also reads it as openssl prints it."""
+    digits = re.sub(r"^SHA(2?-)?256( FINGERPRINT)? ?[=:] ?", "", text.strip().upper())
+    pairs = digits.split(":") if ":" in digits else re.findall("..?", digits.replace(" ", ""))
     if len(pairs) != 32 or not all(re.fullmatch("[0-9A-F]{2}", pair) for pair in pairs):
         raise Invalid(
             "must be a SHA-256 fingerprint: 32 pairs of hex digits, as `pvenode cert info` shows it"
@@ -127,17 +132,17 @@ def user_name(name: str) -> str:
 
 
 def inventory_id(value: object) -> str:
-    if isinstance(value, bool) or not isinstance(value, str | int) or not str(value).isprintable():
+    if not isinstance(value, str) or not value.isprintable():
         raise Invalid("must be the inventory's id: text or a whole number")
-    return str(value)
+    return value
 
 
 def duration(value: object) -> float:
-    """`90s`, `30m`, `2h` or a number of seconds, as seconds."""
-    match = re.fullmatch(r"([0-9]{1,9}(?:\.[0-9]{1,9})?)([smh]?)", str(value))
-    seconds = float(match[1]) * UNITS[match[2]] if match and not isinstance(value, bool) else 0
+    """`90s`, `30 min`, `1h30m` or a number of seconds, as seconds."""
+    match = DURATION.fullmatch(re.sub(r"^[0-9.]+$", r"\g<0>s", str(value).strip().lower()))
+    seconds = sum(float(match[unit] or 0) * size for unit, size in UNITS.items()) if match else 0
     if not 0 < seconds <= LONGEST_DEADLINE:
-        raise Invalid("must be a duration like 90s, 30m or 2h, at most a week")
+        raise Invalid("must be a duration like 90s, 30m or 1h30m, at most a week")
     return seconds
 
 

@@ -41,17 +41,17 @@ from provd.config.fields import (
     user_name,
 )
 from provd.config.notify import NotifyTarget
-from provd.config.yaml_file import Document, read_file, why
-from provd.domain.errors import ConfigError, Problem
+from provd.config.yaml_file import Document
+from provd.domain.errors import ConfigError, Invalid, Problem
 from provd.domain.hosts import IPAddress, parse_file_name
 from provd.domain.installation import install_plan
 from provd.domain.installation.ssh_keys import parse_ssh_public_key
 from provd.domain.machines.architectures import Architecture
 from provd.domain.notifications import target_name
 from provd.domain.text.input_parser import NOT_A_KEY
+from provd.domain.text.printable import printable
 from provd.domain.text.secrets import Secret
-
-LARGEST_CREDENTIAL = 4096
+from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, read_file, why
 
 
 @frozen(kw_only=True)
@@ -338,8 +338,9 @@ def read_credential(
 ) -> Secret | None:
     """The secret in `file`, else systemd's credential of that name, else None.
 
-    One trailing line break is removed. Raises `ConfigError` for a file that is missing, unreadable, empty,
-    or has several lines without `lines`, and for `file` if others than its owner can access it.
+    Empty lines around it and trailing tabs are removed. Spaces stay, because a password can end with one.
+    Raises `ConfigError` for a file that is missing, unreadable, empty, or has several lines without `lines`,
+    and for `file` if others than its owner can access it.
     """
     explicit = file is not None
     if file is None:
@@ -347,15 +348,16 @@ def read_credential(
             return None
         file = credentials_dir / name
     try:
-        content = read_file(file, LARGEST_CREDENTIAL, private=explicit).decode()
+        content = decode_text(read_file(file, LARGEST_CREDENTIAL, private=explicit))
     except UnicodeDecodeError as exc:
         raise ConfigError(f"{file}: the {name} in it is not UTF-8 text") from exc
     except (OSError, ValueError) as exc:
         raise ConfigError(f"{file}: the {name} in it cannot be read: {why(exc)}") from exc
-    content = content.removesuffix("\n").removesuffix("\r")
-    printable = all(line.isprintable() for line in content.splitlines()) if lines else content.isprintable()
-    if not content or not printable:
-        raise ConfigError(f"{file}: the {name} in it must be {'' if lines else 'one line of '}printable text")
+    content = "\n".join(line.rstrip("\r\t") for line in content.split("\n")).strip("\n")
+    try:
+        printable(content.replace("\n", " ") if lines else content)
+    except Invalid as exc:
+        raise ConfigError(f"{file}: the {name} in it {exc}") from exc
     return Secret(content)
 
 

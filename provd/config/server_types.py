@@ -22,6 +22,7 @@ from provd.domain.installation.products import Product
 from provd.domain.installation.profile import NO_PROFILE, KernelArgument, Profile
 from provd.domain.machines.power import PowerDriver
 from provd.domain.text.input_parser import NOT_A_KEY
+from provd.domain.text.printable import Prose
 
 CHECK_SECONDS = 0.5
 """Polling is cheaper than a package and a thread for inotify."""
@@ -51,7 +52,7 @@ class ServerType:
 
     key: Annotated[str, NOT_A_KEY] = ""
     """Its name in the API: the key that its settings have in the file."""
-    display_name: str
+    display_name: Prose
     boot_disk: Disk
     management_nic: Annotated[str, install_plan.parse_nic_name] | None = None
     gpu: bool = False

@@ -1,25 +1,26 @@
 """Reads a YAML file. One `ConfigError` lists all problems, each with file, line, key and reason."""
 
-import os
-import re
-import stat
 from collections.abc import Iterable
 from pathlib import Path
-from typing import TypeVar
+from typing import IO, TypeVar
 
 import yaml
 from attrs import frozen
 
+from provd.config import yaml_syntax
+from provd.config.yaml_types import Unquoted, typed
 from provd.domain.errors import ConfigError
 from provd.domain.text import input_parser
 from provd.domain.text.input_parser import InputErrors, KeyPath, show_path
+from provd.domain.text.printable import name_of
+from provd.system.small_files import decode_text, read_at_most, read_file, why
 
 T = TypeVar("T")
 PARSER = input_parser.new_parser(strict=True, not_given=input_parser.EMPTY)
 
 LARGEST_FILE = 256 * 1024
-DEEPEST_NESTING = 8
-"""Levels. The deepest values are at the seventh, for example the bridge ports in a profile."""
+EXTENSION = "x-"
+"""Keys at the top level that begin with it are only a place for anchors, as in Docker Compose."""
 
 
 @frozen
@@ -38,48 +39,57 @@ class Problem:
 class Document:
     """The values of a YAML file, and the line of every key. Invalid files raise `ConfigError`."""
 
-    def __init__(self, source: Path, data: bytes | None = None) -> None:
-        """`data`: the content of `source`, if it has been read."""
+    def __init__(self, source: Path, file: IO[bytes] | None = None, limit: int = LARGEST_FILE) -> None:
+        """`file` is `source`, if it is open already. `limit` is in bytes."""
         self.source = source
+        self.limit = limit
         self.problems: list[Problem] = []
         self.lines: dict[KeyPath, int] = {(): 1}
-        self.values: dict[str, object] = {}
-        node = self.compose(self.decode(self.read() if data is None else data))
+        text = self.decode(self.read(file))
+        node = self.compose(text)
         if not isinstance(node, yaml.MappingNode):
             raise self.broken(1, "must have a mapping of keys at its top level")
-        self.values = self.mapping(node, ())
+        values = self.mapping(node, ())
+        self.values = {key: value for key, value in values.items() if not key.startswith(EXTENSION)}
+        self.anchored = {
+            (yaml_syntax.name_of(key),)
+            for key, value in node.value
+            if text.startswith("&", value.start_mark.index)
+        }
 
     def broken(self, line: int, reason: str) -> ConfigError:
         """The error for a file that cannot be parsed further."""
         return ConfigError(Problem(line, (), reason).show(self.source))
 
-    def read(self) -> bytes:
+    def read(self, file: IO[bytes] | None) -> bytes:
         try:
-            return read_file(self.source, LARGEST_FILE)
+            return read_file(self.source, self.limit) if file is None else read_at_most(file, self.limit)
         except (OSError, ValueError) as exc:
             raise ConfigError(f"{self.source}: cannot be read: {why(exc)}") from exc
 
     def decode(self, data: bytes) -> str:
         try:
-            return data.decode()
+            return decode_text(data)
         except UnicodeDecodeError as exc:
             raise self.broken(1 + data.count(b"\n", 0, exc.start), "is not UTF-8 text") from exc
 
     def compose(self, text: str) -> yaml.Node | None:
         try:
-            return yaml.compose(text, Loader=PlainLoader)
-        except NotPlain as exc:
-            raise self.broken(exc.line, exc.reason) from exc
+            return yaml_syntax.compose(text, self.limit)
         except yaml.MarkedYAMLError as exc:
             mark = exc.problem_mark or exc.context_mark
             # Not str(exc): that quotes the line, which may hold a hash.
             reason = exc.problem or "is not YAML"
             if "tag handle" in reason:  # quotes the word
                 reason = "text that begins with ! must be in quotes"
+            elif reason == "mapping values are not allowed here":
+                reason += (
+                    ": check the indentation, put a space after each key's colon, and quote text with ': '"
+                )
             raise self.broken(mark.line + 1 if mark else 1, reason) from exc
         except yaml.reader.ReaderError as exc:
             line = 1 + text.count("\n", 0, exc.position)
-            raise self.broken(line, "has a character that YAML does not allow") from exc
+            raise self.broken(line, f"has {name_of(text[exc.position])}, which YAML does not allow") from exc
         except (yaml.YAMLError, ValueError, OverflowError, RecursionError) as exc:
             # PyYAML raises these for huge numbers in escapes and directives.
             raise self.broken(1, "is not YAML") from exc
@@ -102,13 +112,21 @@ class Document:
         return values
 
     def value(self, node: yaml.Node, path: KeyPath) -> object:
+        if len(path) > yaml_syntax.DEEPEST_NESTING:  # Aliases can add levels.
+            raise self.broken(self.line(path), "is nested too deep")
         if isinstance(node, yaml.MappingNode):
             return self.mapping(node, path)
         if isinstance(node, yaml.SequenceNode):
             items = list(enumerate(node.value))
             self.lines.update({(*path, number): item.start_mark.line + 1 for number, item in items})
             return [self.value(item, (*path, number)) for number, item in items]
-        return scalar(node)
+        assert isinstance(node, yaml.ScalarNode)
+        if node.tag == "tag:yaml.org,2002:null":
+            return None
+        if node.style is None:
+            return Unquoted(node.value)
+        # A block after > or | ends with a line break that nobody means.
+        return node.value.rstrip("\n") if node.style in (">", "|") else node.value
 
     def line(self, path: KeyPath) -> int:
         """The line of the key, or of the nearest enclosing key in the file."""
@@ -119,87 +137,26 @@ class Document:
     def parse(self, kind: type[T]) -> T:
         """Raise one `ConfigError` with a line for every problem."""
         try:
-            result = input_parser.parse(kind, self.values, PARSER)
+            result = input_parser.parse(kind, typed(self.values, kind), PARSER)
         except InputErrors as exc:
             raise ConfigError(self.explain(exc.found)) from exc
         if self.problems:
             raise ConfigError(self.explain())
         return result
 
+    def as_json(self, kind: type[object]) -> object:
+        """The values for an endpoint that parses them as `kind`."""
+        if self.problems:
+            raise ConfigError(self.explain())
+        return typed(self.values, kind)
+
+    def locate(self, path: KeyPath, reason: str) -> Problem:
+        if path in self.anchored and reason.startswith(input_parser.UNKNOWN_KEY):
+            reason += f". If it only holds an anchor, begin its name with {EXTENSION}"
+        return Problem(self.line(path), path, reason)
+
     def explain(self, errors: Iterable[tuple[KeyPath, str]] = ()) -> str:
         """The problems of the file and these errors in its values, each with its line."""
-        problems = {*self.problems, *(Problem(self.line(path), path, reason) for path, reason in errors)}
+        problems = {*self.problems, *(self.locate(path, reason) for path, reason in errors)}
         ordered = sorted(problems, key=lambda problem: (problem.line, str(problem.path)))
         return "\n".join(problem.show(self.source) for problem in ordered)
-
-
-class PlainLoader(yaml.SafeLoader):
-    """Refuses aliases, anchors, tags and deep nesting.
-
-    libyaml's loader recurses in C, and deep nesting crashes it.
-    """
-
-    depth = 0
-
-    def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
-        event = self.peek_event()  # type: ignore[no-untyped-call]
-        if event.anchor is not None:  # an alias has one too
-            raise NotPlain(event, "YAML anchors and aliases are not supported")
-        if getattr(event, "tag", None) is not None:
-            raise NotPlain(event, "YAML tags are not supported")
-        if self.depth > DEEPEST_NESTING:
-            raise NotPlain(event, "is nested too deep")
-        self.depth += 1
-        try:
-            return super().compose_node(parent, index)
-        finally:
-            self.depth -= 1
-
-
-class NotPlain(yaml.YAMLError):
-    """Valid YAML that provd does not accept."""
-
-    def __init__(self, event: yaml.Event, reason: str) -> None:
-        super().__init__(reason)
-        self.line = event.start_mark.line + 1 if event.start_mark else 1
-        self.reason = reason
-
-
-def scalar(node: yaml.Node) -> object:
-    """Decimal numbers, booleans and null. Everything else stays text.
-
-    YAML 1.1 reads `12:30` as a sexagesimal number, `0755` as octal and `2026-01-01` as a date.
-    """
-    text = str(node.value)
-    match node.tag.removeprefix("tag:yaml.org,2002:"):
-        case "null":
-            return None
-        case "bool":
-            return text.lower() in ("yes", "true", "on")
-        case "int" if re.fullmatch(r"[-+]?(0|[1-9][0-9]{0,17})", text):
-            return int(text)
-        case "float" if re.fullmatch(r"[-+]?[0-9]{1,17}\.[0-9]{1,17}", text):
-            return float(text)
-    return text
-
-
-def read_file(path: Path, limit: int, *, private: bool = False) -> bytes:
-    """Read a regular file of at most `limit` bytes. Raises `OSError` or `ValueError`.
-
-    `private` refuses a file that others than its owner can access.
-    """
-    # O_NONBLOCK: opening a FIFO would wait for a writer.
-    with open(path, "rb", opener=lambda name, flags: os.open(name, flags | os.O_NONBLOCK)) as file:
-        status = os.fstat(file.fileno())
-        if not stat.S_ISREG(status.st_mode):
-            raise ValueError("not a regular file")
-        if private and status.st_mode & (stat.S_IRWXG | stat.S_IRWXO):
-            raise ValueError("users other than its owner can access it; run chmod 600 on it")
-        data = file.read(limit + 1)
-    if len(data) > limit:
-        raise ValueError(f"larger than {limit} bytes")
-    return data
-
-
-def why(exc: OSError | ValueError) -> str:
-    return (exc.strerror if isinstance(exc, OSError) else None) or str(exc)

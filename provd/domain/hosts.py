@@ -1,7 +1,7 @@
 """Hosts and their options. A MAC identifies a host, but never authenticates it (CVE-2016-4985)."""
 
 import re
-from collections.abc import Callable, Collection, Iterator
+from collections.abc import Callable, Iterator
 from datetime import datetime, timedelta
 from enum import StrEnum
 from ipaddress import IPv4Address, IPv4Interface, IPv6Address, IPv6Interface, ip_interface
@@ -9,11 +9,12 @@ from typing import NewType, TypeVar
 
 from attrs import field, frozen
 
-from provd.domain.errors import Conflict, Invalid, Problem
+from provd.domain.errors import Invalid, Problem
 from provd.domain.installation.products import Product
 from provd.domain.installation.profile import Profile
 from provd.domain.lifecycle import State
 from provd.domain.machines.power import HostPowerDriver, host_driver_errors
+from provd.domain.text.printable import printable
 
 HostId = NewType("HostId", int)
 OperationId = NewType("OperationId", int)
@@ -24,7 +25,10 @@ IPInterface = IPv4Interface | IPv6Interface
 CLOCK_TOLERANCE = timedelta(minutes=1)
 
 _MAC_SHAPES = re.compile(
-    r"([0-9a-f]{2})([:-]?)([0-9a-f]{2})\2([0-9a-f]{2})\2([0-9a-f]{2})\2([0-9a-f]{2})\2([0-9a-f]{2})"
+    r"""[0-9a-f]{2}([: -]?)[0-9a-f]{2}(\1[0-9a-f]{2}){4}  # Pairs, as computers print them.
+      | [0-9a-f]{4}([.-])[0-9a-f]{4}\3[0-9a-f]{4}        # Three or two groups, as switches do.
+      | [0-9a-f]{6}-[0-9a-f]{6}""",
+    re.VERBOSE,
 )
 _FILE_NAME = re.compile(r"[A-Za-z0-9][A-Za-z0-9._-]{0,100}", re.ASCII)
 _LABEL = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?", re.ASCII | re.IGNORECASE)
@@ -45,7 +49,7 @@ class Mac:
         match = _MAC_SHAPES.fullmatch(text.strip().lower())
         if match is None:
             raise Invalid(f"{text[:40]!r} is not a MAC address like 52:54:00:12:34:56", "mac")
-        octets = [match[1], *match.groups()[2:]]
+        octets = re.findall("[0-9a-f]{2}", match[0])
         if int(octets[0], 16) & 1 or set(octets) == {"00"}:
             raise Invalid(f"{':'.join(octets)} is a group or null address, not one machine's", "mac")
         return cls(":".join(octets))
@@ -57,6 +61,12 @@ class Mac:
 def parse_hostname(text: str) -> str:
     """One DNS label in lower case (RFC 1123 §2.1; the installer rejects labels of digits only)."""
     name = text.strip()
+    first, _, domain = name.partition(".")
+    if domain and _LABEL.fullmatch(first) and not first.isdigit():
+        raise Invalid(
+            f"{text[:70]!r} is not a host name: use {first}, and set the option `domain` to {domain[:70]!r}",
+            "hostname",
+        )
     if _LABEL.fullmatch(name) is None or name.isdigit():
         raise Invalid(
             f"{text[:70]!r} is not a host name: 1 to 63 letters, digits and hyphens, not digits alone",
@@ -65,12 +75,17 @@ def parse_hostname(text: str) -> str:
     return name.lower()
 
 
-def parse_reason(text: str) -> str:
+def parse_reason(value: object) -> str:
     """Why a host is protected: one line."""
-    reason = text.strip()
-    if not reason or len(reason) > 200 or not reason.isprintable():
+    if isinstance(value, bool):
+        raise Invalid(
+            'takes a reason like "has the backups", not true or false. To end a protection, leave it out '
+            "and run `provd host unprotect`",
+            "reason",
+        )
+    if not isinstance(value, str) or not 0 < len(value.strip()) <= 200:
         raise Invalid("the reason must be one line of 1 to 200 characters", "reason")
-    return reason
+    return printable(value.strip(), prose=True)
 
 
 def one_of(words: type[W]) -> Callable[[str], W]:
@@ -124,14 +139,12 @@ class AddressPool:
         if self.last not in self.first.network or int(self.last) < int(self.first.ip):
             yield ("last",), f"must be an address after {self.first.ip} in {self.first.network}"
 
-    def next_free(self, taken: Collection[IPAddress]) -> StaticAddress:
-        """Raises `Conflict` if all are taken."""
-        for number in range(int(self.last) - int(self.first.ip) + 1):
-            ip = self.first.ip + number
-            if ip not in taken:
-                cidr = ip_interface(f"{ip}/{self.first.network.prefixlen}")
-                return StaticAddress(cidr=cidr, gateway=self.gateway, dns=self.dns)
-        raise Conflict(f"all addresses from {self.first.ip} to {self.last} are taken")
+    def addresses(self) -> Iterator[IPAddress]:
+        return (self.first.ip + number for number in range(int(self.last) - int(self.first.ip) + 1))
+
+    def static(self, ip: IPAddress) -> StaticAddress:
+        cidr = ip_interface(f"{ip}/{self.first.network.prefixlen}")
+        return StaticAddress(cidr=cidr, gateway=self.gateway, dns=self.dns)
 
 
 class Discovery(StrEnum):

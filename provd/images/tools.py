@@ -19,6 +19,7 @@ from attrs import frozen
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
 from provd.images.disk import need_room, open_source, sync
 from provd.images.files import KEPT_SECONDS, NAME, PIECE, TOOLS, Tick
+from provd.images.installer_files import LARGEST_ISO
 from provd.system.files import sync_path
 
 HEAD_BYTES = 4096
@@ -92,6 +93,8 @@ class Tools:
         try:
             with open_source(source) as file, partial.open("wb") as copy:
                 total, digest = os.fstat(file.fileno()).st_size, sha256()
+                if total > LARGEST_ISO:
+                    raise BadImage(f"{source} is too large: {total} bytes, the limit is 4 GiB")
                 need_room(self.directory, total)
                 while piece := file.read(PIECE):
                     digest.update(piece)

@@ -10,9 +10,10 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from attrs import frozen
 
-from provd.domain.errors import Conflict, Refused
+from provd.domain.errors import Conflict, Problem, Refused
 from provd.domain.hosts import Host
 from provd.domain.machines.identity import best_label
+from provd.operations.allocator import Allocator
 from provd.operations.registration import HostDefinition, HostRegistry
 from provd.store import hosts
 from provd.store.database import Db
@@ -21,6 +22,20 @@ from provd.store.host_options import options_to_json
 from provd.store.machines import identities
 
 Values = Mapping[str, object]
+
+
+@frozen(kw_only=True)
+class HostsFile:
+    """The definitions of hosts, for example from a YAML file."""
+
+    hosts: tuple[HostDefinition, ...]
+
+    def validation_errors(self) -> Iterator[Problem]:
+        seen = set()
+        for number, host in enumerate(self.hosts):
+            if host.mac in seen:
+                yield ("hosts", number, "mac"), f"{host.mac} is used twice"
+            seen.add(host.mac)
 
 
 @frozen
@@ -91,15 +106,17 @@ class DeclaredHosts:
     def _write(self, change: Change, definitions: Sequence[HostDefinition], by: str) -> Plan:
         listed = {definition.mac for definition in definitions}
         unlisted = [host.hostname for host in hosts.everyone(change.db) if host.mac not in listed]
-        changes = [self._write_one(change, definition, by) for definition in definitions]
+        names = [one.hostname for one in definitions if one.hostname]
+        allocator = Allocator(change.db, names, [one.options for one in definitions])
+        changes = [self._write_one(change, definition, by, allocator) for definition in definitions]
         return Plan(changes=[one for one in changes if one.fields or one.problem], unlisted=unlisted)
 
-    def _write_one(self, change: Change, wanted: HostDefinition, by: str) -> HostChange:
+    def _write_one(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> HostChange:
         host = next(iter(hosts.find_by_mac(change.db, [wanted.mac])), None)
         before = flat(define(change.db, host)) if host is not None else {}
         try:
             if host is None:
-                after = self.registry.add(change, wanted, by)
+                after = self.registry.add(change, wanted, by, allocator)
             else:
                 after = self.registry.update(change, host, wanted, by)
         except Refused as exc:

@@ -1,6 +1,5 @@
 """Registers, configures and removes hosts."""
 
-from itertools import count
 from typing import Annotated
 
 from attrs import Factory, evolve, frozen
@@ -9,13 +8,13 @@ from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, Invalid
-from provd.domain.hosts import Host, HostId, HostOptions, IPAddress, Mac, parse_hostname, parse_reason
+from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
 from provd.domain.lifecycle import BOOTS, Boots
 from provd.domain.machines.identity import HostIdentity, Identity, parse_label
 from provd.installer.plan import make_plan
 from provd.netboot.power.passwords import PowerPasswords, without_passwords
+from provd.operations.allocator import Allocator
 from provd.store import hosts, operations
-from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import identities
 
@@ -30,7 +29,7 @@ class HostDefinition:
     """Default: the prefix of the server type with the next free number."""
     serial: Annotated[Identity, parse_label] | None = None
     """The machine's serial number or UUID."""
-    protected: Annotated[str, parse_reason] | None = None
+    protected: Annotated[str, parse_reason, str] | None = None
     """Why the host must not be rebuilt."""
     options: HostOptions = Factory(HostOptions)
 
@@ -46,16 +45,16 @@ class HostRegistry:
 
     async def register(self, wanted: HostDefinition, by: str) -> Host:
         """Like `add`, in its own transaction."""
-        return await self._fleet.change(lambda change: self.add(change, wanted, by))
+        return await self._fleet.change(lambda change: self.add(change, wanted, by, Allocator(change.db)))
 
-    def add(self, change: Change, wanted: HostDefinition, by: str) -> Host:
+    def add(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> Host:
         """Raises `Invalid` if the host could not be installed, and `Conflict` if MAC or name are in use."""
         server_type = self._server_type(wanted.server_type)
-        name = wanted.hostname or _next_free(server_type.hostname_prefix, hosts.hostnames(change.db))
+        name = wanted.hostname or allocator.hostname(server_type.hostname_prefix)
         label = hosts.label_seen(change.db, wanted.mac)
         options = without_passwords(wanted.options)
         if options.address is None and server_type.addresses is not None:
-            options = evolve(options, address=server_type.addresses.next_free(_addresses(change.db)))
+            options = evolve(options, address=allocator.address(server_type.addresses))
         host = hosts.register(change.db, name, wanted.mac, wanted.server_type, options, change.at)
         self._power_passwords.save(change.db, host, wanted.options)
         make_plan(self._config, server_type, host)
@@ -228,14 +227,3 @@ class HostRegistry:
             hosts.remove(change.db, host_id)
 
         await self._fleet.change(write)
-
-
-def _addresses(db: Db) -> set[IPAddress]:
-    """The addresses that hosts have now, or will have after their next rebuild."""
-    everyone = hosts.everyone(db)
-    static = (host.options.address.cidr.ip for host in everyone if host.options.address is not None)
-    return {*static, *(host.ip for host in everyone if host.ip is not None)}
-
-
-def _next_free(prefix: str, taken: set[str]) -> str:
-    return next(name for n in count(1) if (name := f"{prefix}{n}").lower() not in taken)

@@ -9,7 +9,7 @@ from provd.domain.hosts import HostOptions
 from provd.domain.machines.power import differs
 from provd.domain.text.input_parser import new_parser
 
-PARSER = new_parser(strict=True)
+PARSER = new_parser(strict=True, stored=True)
 PARSER.forbid_extra_keys = False  # a newer version of provd may have stored more
 
 

@@ -12,6 +12,7 @@ from typing import Any
 
 from provd.domain.errors import ConfigError
 from provd.system.files import private_draft, sync_path
+from provd.system.small_files import LARGEST_CERTIFICATES, read_file
 
 FILE_NAME = "https.pem"
 PROGRAM = Path(__file__).with_name("create_certificate.py")
@@ -49,6 +50,8 @@ def server_context(certificate: Path, key: Path | None = None) -> ssl.SSLContext
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.set_alpn_protocols(["http/1.1"])
     try:
+        for file in filter(None, (certificate, key)):
+            read_file(file, LARGEST_CERTIFICATES)  # OpenSSL would read a file of any size.
         # Without a password, OpenSSL would ask on the terminal.
         context.load_cert_chain(certificate, key, password="")
     except (OSError, ValueError) as exc:

@@ -22,6 +22,7 @@ from nacl.utils import random
 from provd.domain.errors import ConfigError, StoreError
 from provd.domain.text.secrets import Secret
 from provd.system.files import private_draft, sync_path
+from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, read_at_most, why
 
 ALGORITHM = "ssh-ed25519"
 MASTER_BYTES = 32
@@ -142,9 +143,9 @@ def read_master_key(path: Path, forbidden: int) -> bytes:
         # O_NONBLOCK: a FIFO must not block the start.
         with open(os.open(path, os.O_RDONLY | os.O_NONBLOCK | os.O_CLOEXEC), "rb") as file:
             mode = os.fstat(file.fileno()).st_mode
-            content = file.read(4096) if stat.S_ISREG(mode) else None
-    except OSError as exc:
-        raise ConfigError(f"cannot read the sealing key {path}: {exc.strerror}") from exc
+            content = read_at_most(file, LARGEST_CREDENTIAL) if stat.S_ISREG(mode) else None
+    except (OSError, ValueError) as exc:
+        raise ConfigError(f"cannot read the sealing key {path}: {why(exc)}") from exc
     if content is None:
         raise ConfigError(f"the sealing key {path} is not a regular file")
     if mode & forbidden:
@@ -155,7 +156,7 @@ def read_master_key(path: Path, forbidden: int) -> bytes:
     if len(content) == MASTER_BYTES:
         return content
     with suppress(ValueError):
-        decoded = bytes.fromhex(content.decode("ascii"))
+        decoded = bytes.fromhex(decode_text(content))
         if len(decoded) == MASTER_BYTES:
             return decoded
     raise ConfigError(

@@ -167,7 +167,7 @@ def test_the_commented_keys_of_the_example_load_too(load: Load) -> None:
     ("section", "line", "said"),
     [
         ("server", "public_url2: x", "server.public_url2: is not a key that provd knows; did you mean"),
-        ("server", "listen: 8080", "server.listen: must be text, not a number: put it in quotes"),
+        ("server", "listen: 8080", "server.listen: '8080' is not an address and port"),
         ("server", "listen: ':8080'", "server.listen: ':8080' is not an address and port"),
         ("server", "listen: 1.2.3.4:70000", "server.listen: '1.2.3.4:70000' is not"),
         ("server", "listen: 1.2.3.256:80", "server.listen: '1.2.3.256:80' is not"),
@@ -180,31 +180,25 @@ def test_the_commented_keys_of_the_example_load_too(load: Load) -> None:
         ("notify", "x: {webhook: 'ftp://x/secret'}", "notify.x.webhook: must be an http or https URL"),
         ("notify", "x: {webhook: 'http://x', url: y}", "notify.x.webhook: and url cannot be combined"),
         ("notify", "x: {url: y, secret: z}", "notify.x.secret: is only for a webhook"),
-        ("pxe", "enabled: 'yes'", "pxe.enabled: must be true or false"),
+        ("pxe", "enabled: maybe", "pxe.enabled: must be true or false"),
         ("proxmox", "api_port: 0", "proxmox.api_port: must be a port number"),
         ("proxmox", "api_port: true", "proxmox.api_port: must be a port number"),
         ("proxmox", "installer_url: ftp://x", "proxmox.installer_url: 'ftp://x' is not an http or https URL"),
         ("credentials", "root_ssh_keys: [ssh-rsa]", "credentials.root_ssh_keys[0]: 'ssh-rsa' is not an SSH"),
         (
             "credentials",
-            "cluster_password_file: 7",
-            "credentials.cluster_password_file: must be text, not a number",
+            "cluster_password_file: [7]",
+            "credentials.cluster_password_file: must be text",
         ),
         ("infrastructure", "server_type_map: {a: [1]}", "infrastructure.server_type_map.a: must be the inv"),
         ("infrastructure", "server_type_map: {a: true}", "infrastructure.server_type_map.a: must be the inv"),
-        ("install", "keyboard: no", "install.keyboard: must be text, not a boolean"),
-        (
-            "install",
-            "country: no",
-            "install.country: must be text, not a boolean",
-        ),
         ("install", "timezone: Mars/Phobos", "install.timezone: 'Mars/Phobos' is not a time zone"),
         ("install", "filesystem: ntfs", "install.filesystem: 'ntfs' is not a file system"),
         ("install", "raid: raid7", "install.raid: 'raid7' is not a RAID level"),
         ("install", 'mailto: "a\\nb@c"', "install.mailto: must be one line of printable text"),
         ("ssh", "user: 'root; reboot'", "ssh.user: 'root; reboot' is not a user name"),
         ("deadlines", "joining: 0", "deadlines.joining: must be a duration"),
-        ("deadlines", "joining: 2d", "deadlines.joining: must be a duration"),
+        ("deadlines", "joining: 8d", "deadlines.joining: must be a duration"),
         ("deadlines", "joining: 169h", "deadlines.joining: must be a duration"),
         ("deadlines", "ready: 1h", "deadlines.ready: is not a key that provd knows"),
     ],
@@ -287,15 +281,14 @@ def test_pxe_needs_its_section(problems: Callable[..., list[str]]) -> None:
         ("", "1: must have a mapping"),
         ("- a\n", "1: must have a mapping"),
         ("a: 1\n---\nb: 2\n", "2: but found another document"),
-        ("a: &x 1\nb: *x\n", "1: YAML anchors and aliases are not supported"),
-        ("a: 1\nb: *x\n", "2: YAML anchors and aliases are not supported"),
+        ("a: 1\nb: *x\n", "2: has an alias of no complete value"),
         ("a:\n  b: !!python/object/apply:os.system [id]\n", "2: YAML tags are not supported"),
         ("a: [1\n", "2: "),
         ("a:\n\tb: 1\n", "2: "),
         ("a: " + "[" * 50_000, "1: is nested too deep"),
         ("a: " + "{a: " * 50_000, "1: is nested too deep"),
         ('a: "\\U00110000"\n', "1: is not YAML"),
-        ("a: b\nc: \x00\n", "2: has a character that YAML does not allow"),
+        ("a: b\nc: \x00\n", "2: has the character U+0000, which YAML does not allow"),
         (b"a: b\nc: \xff\n", "2: is not UTF-8 text"),
         ("#" * (256 * 1024 + 1), " cannot be read: larger than 262144 bytes"),
     ],
@@ -393,7 +386,7 @@ def test_durations(written: object, seconds: float) -> None:
     assert duration(written) == seconds
 
 
-@pytest.mark.parametrize("written", ["", "h", "-1s", "1 h", "1d", "inf", "nan", True, None, [], 10**9])
+@pytest.mark.parametrize("written", ["", "h", "-1s", "1h30", "30m1h", "inf", "nan", True, None, [], 10**9])
 def test_rejects_invalid_durations(written: object) -> None:
     """Negative, infinite, too long or unreadable ones."""
     with pytest.raises(Invalid):

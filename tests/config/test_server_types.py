@@ -74,7 +74,7 @@ def test_a_minimal_type(file: Path) -> None:
         ("deadlines", "{joining: soon}", "deadlines.joining: must be a duration"),
         ("installer_arguments", "[a b]", "installer_arguments[0]: "),
         ("installer_arguments", "[initrd=a]", "installer_arguments: must not have initrd="),
-        ("keyboard", "no", "keyboard: must be text, not a boolean (true or false)"),
+        ("keyboard", "[no]", "keyboard: must be text"),
     ],
 )
 def test_errors_have_line_type_and_key(file: Path, key: str, value: str, said: str) -> None:

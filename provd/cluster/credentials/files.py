@@ -34,7 +34,7 @@ def read_cluster_credentials(section: CredentialsSection, directory: Path | None
 
 
 def read_token(section: CredentialsSection, directory: Path | None) -> ApiToken | None:
-    text = read_credential(section.cluster_token_file, "cluster-token", directory)
+    text = read_credential(section.cluster_token_file, "cluster-token", directory, lines=True)
     try:
         return ApiToken.parse(text) if text is not None else None
     except Invalid as exc:

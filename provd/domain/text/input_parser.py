@@ -6,10 +6,11 @@ returns a T or raises `Invalid`; the function's parameter type says what it acce
 """
 
 import difflib
+import re
 from collections.abc import Callable, Iterator, Mapping
 from enum import StrEnum
 from functools import partial
-from ipaddress import ip_address, ip_interface
+from ipaddress import IPv6Address, ip_address, ip_interface
 from itertools import islice
 from pathlib import Path
 from types import UnionType
@@ -23,6 +24,7 @@ from cattrs.gen import make_dict_structure_fn, override
 
 from provd.domain.errors import Invalid, Problem
 from provd.domain.hosts import IPAddress, IPInterface, Mac, one_of
+from provd.domain.text.printable import Prose, printable
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 
@@ -43,6 +45,7 @@ MAX_ITEMS = 1_000
 MAX_ERRORS = 100
 
 NO_MAPPING = "must be a mapping of keys to values"
+UNKNOWN_KEY = "is not a key that provd knows"
 
 
 class InputErrors(Exception):
@@ -72,31 +75,34 @@ def parse(kind: type[T], value: object, parser: cattrs.Converter) -> T:
         raise InputErrors(*islice(errors_in(exc, ()), MAX_ERRORS)) from exc
 
 
-def new_parser(*, strict: bool, not_given: Values = ()) -> cattrs.Converter:
+def new_parser(*, strict: bool, not_given: Values = (), stored: bool = False) -> cattrs.Converter:
     """`strict`: unknown keys and empty texts are errors. Machines may send more than provd knows.
 
-    A key whose value is one of `not_given` counts as absent.
+    A key whose value is one of `not_given` counts as absent. `stored`: an IPv6 address may have any zone,
+    because older versions saved it unchecked.
     """
     parser = cattrs.Converter(forbid_extra_keys=strict, detailed_validation=True)
     text = written_text if strict else sent_text
+    check: Callable[[Any], Any] = (lambda value: value) if stored else check_zone
 
     def parse_text(value: object, kind: type[str]) -> str:
         return one_of(kind)(text(value)) if issubclass(kind, StrEnum) else text(value)
 
     parser.register_structure_hook(str, parse_text)
+    parser.register_structure_hook(Prose, lambda value, _: written_text(value, prose=True))
     parser.register_structure_hook(Path, lambda value, _: Path(text(value)))
     parser.register_structure_hook(Secret, lambda value, _: Secret(text(value)))
     parser.register_structure_hook(Mac, lambda value, _: Mac.parse(text(value)))
-    parser.register_structure_hook(IPAddress, lambda value, _: ip_address(text(value)))
+    parser.register_structure_hook(IPAddress, lambda value, _: check(ip_address(text(value))))
     parser.register_structure_hook(
-        IPAddress | None, lambda value, _: None if value is None else ip_address(text(value))
+        IPAddress | None, lambda value, _: None if value is None else check(ip_address(text(value)))
     )
-    parser.register_structure_hook(IPInterface, lambda value, _: address_with_prefix(text(value)))
+    parser.register_structure_hook(IPInterface, lambda value, _: check(address_with_prefix(text(value))))
     parser.register_structure_hook(int, whole_number)
     parser.register_structure_hook(bool, boolean)
     parser.register_structure_hook_func(lambda kind: kind is object, lambda value, _: value)
     parser.register_structure_hook_factory(attrs.has, partial(class_hook, not_given=not_given))
-    parser.register_structure_hook_factory(has_origin(Annotated), annotated_hook)
+    parser.register_structure_hook_factory(has_origin(Annotated), partial(annotated_hook, check=check))
     parser.register_structure_hook_factory(has_origin(Mapping), mapping_hook)
     parser.register_structure_hook_factory(is_list, list_hook)
     parser.register_structure_hook_factory(is_choice, choice_hook)
@@ -107,16 +113,13 @@ def new_parser(*, strict: bool, not_given: Values = ()) -> cattrs.Converter:
 # --- single values ---------------------------------------------------------------------------------
 
 
-def written_text(value: object) -> str:
-    """YAML's `no`, `on` and 42 are not text without quotes."""
+def written_text(value: object, *, prose: bool = False) -> str:
     if isinstance(value, bool | int | float):
         found = "a boolean (true or false)" if isinstance(value, bool) else "a number"
         raise Invalid(f"must be text, not {found}: put it in quotes")
     if not isinstance(value, str):
         raise Invalid("must be text")
-    if not value or not value.isprintable():
-        raise Invalid("must be one line of printable text")
-    return value
+    return printable(value, prose=prose)
 
 
 def sent_text(value: object) -> str:
@@ -136,6 +139,14 @@ def whole_number(value: object, _: object = int) -> int:
 def boolean(value: object, _: object = bool) -> bool:
     if not isinstance(value, bool):
         raise Invalid("must be true or false")
+    return value
+
+
+def check_zone(value: T) -> T:
+    """`ipaddress` accepts any text after the % of an IPv6 address."""
+    zone = value.scope_id if isinstance(value, IPv6Address) else None
+    if zone is not None and not re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9_.-]{0,14}", zone):
+        raise Invalid(f"{zone[:40]!r} after % is not the name of an interface, as in fe80::1%eno1")
     return value
 
 
@@ -177,14 +188,22 @@ def is_list(kind: object) -> bool:
     return get_origin(kind) is tuple and get_args(kind)[-1] is ...
 
 
-def annotated_hook(kind: Any, parser: cattrs.Converter) -> Any:
-    function = next(filter(callable, kind.__metadata__), None)
-    if function is None:
-        structure = parser.get_structure_hook(kind.__origin__)
-        return lambda value, _: structure(value, kind.__origin__)
-    accepted = next(iter(get_type_hints(function).values()))
+def function_of(annotated: Any) -> Any:
+    return next(filter(callable, annotated.__metadata__), None)
+
+
+def accepted_by(annotated: Any) -> Any:
+    """The type that a document has for an `Annotated` type."""
+    function = function_of(annotated)
+    return annotated.__origin__ if function is None else next(iter(get_type_hints(function).values()))
+
+
+def annotated_hook(kind: Any, parser: cattrs.Converter, *, check: Callable[[Any], Any]) -> Any:
+    function, accepted = function_of(kind), accepted_by(kind)
     structure = parser.get_structure_hook(accepted)
-    return lambda value, _: function(structure(value, accepted))
+    if function is None:
+        return lambda value, _: structure(value, accepted)
+    return lambda value, _: check(function(structure(value, accepted)))
 
 
 def list_hook(kind: Any, parser: cattrs.Converter) -> Any:
@@ -259,7 +278,7 @@ def errors_in(exc: Exception, path: KeyPath) -> Iterator[Problem]:
             for key in sorted(exc.extra_fields):
                 close = difflib.get_close_matches(key[:64], known, n=1)
                 hint = f"did you mean {close[0]}?" if close else f"known here: {', '.join(known)}"
-                yield (*path, key), f"is not a key that provd knows; {hint}"
+                yield (*path, key), f"{UNKNOWN_KEY}; {hint}"
         case KeyError():
             yield path, "is missing"
         case InputErrors():

@@ -36,7 +36,7 @@ def parse_json(body: bytes, *, max_depth: int = 25) -> object:
     `MAX_MARKS` quotes, commas and brackets, and nesting beyond `max_depth`.
     """
     if len(body) - len(body.translate(None, MARKS)) > MAX_MARKS:
-        raise BadDocument("the body has too many values")
+        raise BadDocument(f"the body has too many values: more than {MAX_MARKS} quotes, commas and brackets")
     try:
         text = body.decode()
     except UnicodeDecodeError as exc:

@@ -2,34 +2,18 @@
 
 import re
 from collections import defaultdict
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from typing import Annotated, TypedDict
 
 import attrs
-from attrs import frozen
 from quart import Blueprint, g
 
-from provd.domain.errors import Problem
 from provd.domain.hosts import Host
-from provd.operations.declared_hosts import DeclaredHosts, HostChange, Plan, define
+from provd.operations.declared_hosts import DeclaredHosts, HostChange, HostsFile, Plan, define
 from provd.operations.registration import HostDefinition
 from provd.store import hosts
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
-
-
-@frozen(kw_only=True)
-class HostsFile:
-    """The definitions of hosts, for example from a YAML file."""
-
-    hosts: tuple[HostDefinition, ...]
-
-    def validation_errors(self) -> Iterator[Problem]:
-        seen = set()
-        for number, host in enumerate(self.hosts):
-            if host.mac in seen:
-                yield ("hosts", number, "mac"), f"{host.mac} is used twice"
-            seen.add(host.mac)
 
 
 class ExportView(TypedDict):

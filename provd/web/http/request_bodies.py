@@ -1,5 +1,6 @@
 """The JSON bodies of the API, parsed into values. An error names the field."""
 
+from codecs import BOM_UTF8
 from collections.abc import Mapping
 from typing import Annotated, Any, TypeVar
 
@@ -54,7 +55,7 @@ class OptionsRequest:
 class ProtectionRequest:
     """PUT /api/hosts/{id}/protection"""
 
-    reason: Annotated[str, parse_reason]
+    reason: Annotated[str, parse_reason, str]
 
 
 @frozen(kw_only=True)
@@ -74,7 +75,7 @@ async def received() -> bytes:
 def parse_body(kind: type[T], body: bytes) -> T:
     """Raises `BadDocument` for invalid JSON, and `Invalid` for invalid fields."""
     try:
-        return input_parser.parse(kind, parse_json(body), PARSER)
+        return input_parser.parse(kind, parse_json(body.removeprefix(BOM_UTF8)), PARSER)
     except InputErrors as exc:
         path, _ = exc.found[0]
         names = tuple(part for part in path if isinstance(part, str))

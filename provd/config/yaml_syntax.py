@@ -1,0 +1,122 @@
+"""Turns YAML as people type and paste it into a tree of limited size."""
+
+import re
+
+import yaml
+
+DEEPEST_NESTING = 8
+"""Levels. The deepest values are at the seventh, for example the bridge ports in a profile."""
+
+ODD_SPACE = re.compile("[\t\u00a0\u2000-\u200a\u202f\u3000]")
+"""Tabs, and the spaces in text that was copied from a web page. PyYAML knows neither."""
+MERGE = "tag:yaml.org,2002:merge"
+
+Pairs = list[tuple[yaml.Node, yaml.Node]]
+
+
+def compose(text: str, limit: int) -> yaml.Node | None:
+    """`limit` is the largest size with all aliases written out. Raises `yaml.YAMLError`."""
+    loader = LimitedLoader(with_plain_spaces(text), limit)
+    try:
+        return loader.get_single_node()
+    finally:
+        loader.dispose()
+
+
+def refusal(mark: yaml.Mark, reason: str) -> yaml.MarkedYAMLError:
+    return yaml.MarkedYAMLError(problem=reason, problem_mark=mark)
+
+
+def with_plain_spaces(text: str) -> str:
+    """Replace odd spaces between values. Those inside a value stay, because it may be a password."""
+    spaced = ODD_SPACE.sub(" ", text)
+    if spaced == text:
+        return text
+    result = list(spaced)
+    tab_indented = {match.end() for match in re.finditer(r"^ *\t[ \t]*", text, re.MULTILINE)}
+    brackets = 0
+    for token in yaml.scan(spaced, Loader=yaml.SafeLoader):
+        start, end = token.start_mark.index, token.end_mark.index
+        # Inside brackets, as in JSON, indentation has no meaning.
+        if not brackets and start < end and start in tab_indented:
+            raise refusal(token.start_mark, "is indented with a tab: YAML needs spaces")
+        brackets += isinstance(token, yaml.FlowSequenceStartToken | yaml.FlowMappingStartToken)
+        brackets -= isinstance(token, yaml.FlowSequenceEndToken | yaml.FlowMappingEndToken)
+        if brackets > DEEPEST_NESTING + 1:
+            raise refusal(token.start_mark, "is nested too deep")
+        if isinstance(token, yaml.ScalarToken):
+            if token.plain and "\t" in text[start:end]:
+                raise refusal(token.end_mark, "has a tab in a value or as indentation: use spaces")
+            result[start:end] = text[start:end]
+    return "".join(result)
+
+
+class LimitedLoader(yaml.SafeLoader):
+    """Resolves `<<`. Refuses tags, deep nesting, and aliases that make a small file huge.
+
+    libyaml's loader recurses in C, and deep nesting crashes it.
+    """
+
+    def __init__(self, text: str, limit: int) -> None:
+        super().__init__(text)
+        self.limit = limit
+        self.depth = 0
+        self.size = 0
+        """Of the values so far and their separators, with aliases written out."""
+        self.sizes: dict[str, int] = {}
+        """By anchor, once its value is complete."""
+
+    def compose_node(self, parent: yaml.Node | None, index: int) -> yaml.Node | None:
+        event = self.peek_event()  # type: ignore[no-untyped-call]
+        if self.check_event(yaml.AliasEvent):
+            self.count_alias(event.anchor, event.start_mark)
+            return super().compose_node(parent, index)
+        if event.tag is not None:
+            raise refusal(event.start_mark, "YAML tags are not supported")
+        if self.depth > DEEPEST_NESTING:
+            raise refusal(event.start_mark, "is nested too deep")
+        if event.anchor in self.sizes:
+            raise refusal(event.start_mark, "has an anchor whose name is already in use")
+        before = self.size
+        self.size += len(getattr(event, "value", "")) + len(", ")
+        self.depth += 1
+        node = super().compose_node(parent, index)
+        self.depth -= 1
+        if event.anchor is not None:
+            self.sizes[event.anchor] = self.size - before
+        if isinstance(node, yaml.MappingNode):
+            node.value = merged(node.value)
+        # YAML would drop a password that begins with & as the name of an anchor.
+        elif event.anchor is not None and getattr(event, "value", None) == "" and event.style is None:
+            raise refusal(event.start_mark, "text that begins with & must be in quotes")
+        return node
+
+    def count_alias(self, anchor: str, mark: yaml.Mark) -> None:
+        if anchor not in self.sizes:
+            raise refusal(
+                mark, "has an alias of no complete value above it. Text that begins with * must be in quotes"
+            )
+        self.size += self.sizes[anchor]
+        if self.size > self.limit:
+            raise refusal(mark, f"is larger than {self.limit} bytes with its aliases written out")
+
+
+def merged(pairs: Pairs) -> Pairs:
+    """A mapping's own keys win over those from `<<`, and earlier mappings there over later ones."""
+    result = [(key, value) for key, value in pairs if key.tag != MERGE]
+    merges = [(key, value) for key, value in pairs if key.tag == MERGE]
+    if not merges:
+        return result
+    key, value = merges[-1]
+    sources = value.value if isinstance(value, yaml.SequenceNode) else [value]
+    if len(merges) > 1 or not all(isinstance(source, yaml.MappingNode) for source in sources):
+        raise refusal(key.start_mark, "use << once, with mappings: `<<: *name` or `<<: [*one, *other]`")
+    seen = {name_of(key) for key, _ in result}
+    for source in sources:
+        result += [(key, value) for key, value in source.value if name_of(key) not in seen]
+        seen.update(name_of(key) for key, _ in source.value)
+    return result
+
+
+def name_of(key: yaml.Node) -> str | None:
+    return str(key.value) if isinstance(key, yaml.ScalarNode) else None

@@ -1,0 +1,46 @@
+"""Reads files that fit in memory, each up to its limit, and decodes text as editors save it."""
+
+import codecs
+import os
+import stat
+from pathlib import Path
+from typing import IO
+
+LARGEST_CREDENTIAL = 4096
+LARGEST_CERTIFICATES = 1024 * 1024
+
+
+def read_file(path: Path, limit: int, *, private: bool = False) -> bytes:
+    """Read a regular file of at most `limit` bytes. Raises `OSError` or `ValueError`.
+
+    `private` refuses a file that others than its owner can access.
+    """
+    # O_NONBLOCK: opening a FIFO would wait for a writer.
+    with open(path, "rb", opener=lambda name, flags: os.open(name, flags | os.O_NONBLOCK)) as file:
+        status = os.fstat(file.fileno())
+        if not stat.S_ISREG(status.st_mode):
+            raise ValueError("not a regular file")
+        if private and status.st_mode & (stat.S_IRWXG | stat.S_IRWXO):
+            raise ValueError("users other than its owner can access it; run chmod 600 on it")
+        return read_at_most(file, limit)
+
+
+def read_at_most(file: IO[bytes], limit: int) -> bytes:
+    """All of an open file or pipe. Raises `ValueError` as soon as it has more than `limit` bytes."""
+    data = file.read(limit + 1)
+    if len(data) > limit:
+        raise ValueError(f"larger than {limit} bytes")
+    return data
+
+
+def decode_text(data: bytes) -> str:
+    """UTF-8, or UTF-16 as Windows PowerShell writes it, without the byte order mark.
+
+    Raises `UnicodeDecodeError`.
+    """
+    is_utf16 = data.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
+    return data.decode("utf-16") if is_utf16 else data.decode().removeprefix("\ufeff")
+
+
+def why(exc: OSError | ValueError) -> str:
+    return (exc.strerror if isinstance(exc, OSError) else None) or str(exc)
