@@ -8,6 +8,7 @@ import pwd
 from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from functools import partial
+from io import BufferedReader
 from pathlib import Path
 from shutil import copyfileobj
 from tempfile import TemporaryDirectory
@@ -24,7 +25,7 @@ from provd.doctor.checks import examine
 from provd.doctor.doctor import router_snippets
 from provd.doctor.storage import check_credentials
 from provd.domain.checks import checks_view, healthy
-from provd.domain.errors import ConfigError, NotFound, Refused
+from provd.domain.errors import ConfigError, NotFound, Refused, StoreError
 from provd.domain.roles import Role
 from provd.images.import_progress import Progress
 from provd.images.library import ImageLibrary
@@ -39,6 +40,9 @@ from provd.web.http import auth
 from provd.web.http.tls import fingerprint_to_compare, https_context
 from provd.web.images import image_view
 from provd.wiring import database_path
+
+LARGEST_BACKUP = 16 << 30
+SQLITE_HEADER = b"SQLite format 3\0"
 
 Json = dict[str, Any]
 
@@ -152,6 +156,14 @@ def save_backup(file: Path, target: IO[bytes]) -> None:
             copyfileobj(source, target)
 
 
+def check_before_copy(source: BufferedReader, header: bytes) -> None:
+    """A wrong file, such as an ISO, must not fill the state directory."""
+    if os.fstat(source.fileno()).st_size > LARGEST_BACKUP:
+        raise StoreError(f"cannot restore {source.name}: it is larger than {LARGEST_BACKUP >> 30} GiB")
+    if not source.peek(len(header)).startswith(header):
+        raise StoreError(f"cannot restore {source.name}: it is not a database of provd")
+
+
 def restore_backup(file: Path, backup: Path) -> tuple[Path | None, list[str]]:
     """Returns where the replaced database is, if there was one, and the paused operations."""
     config = load_config(file, os.environ)
@@ -163,6 +175,8 @@ def restore_backup(file: Path, backup: Path) -> tuple[Path | None, list[str]]:
             for suffix in ("", "-wal")
             if (path := backup.with_name(f"{backup.name}{suffix}")).exists()
         }
+        for suffix, source in sources.items():
+            check_before_copy(source, b"" if suffix else SQLITE_HEADER)
         stack.enter_context(as_owner(state_dir))
         stack.enter_context(sole_daemon(state_dir))
         directory = Path(stack.enter_context(TemporaryDirectory(dir=state_dir)))

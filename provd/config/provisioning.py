@@ -338,7 +338,7 @@ def read_credential(
 ) -> Secret | None:
     """The secret in `file`, else systemd's credential of that name, else None.
 
-    Empty lines around it and trailing tabs are removed. Spaces stay, because a password can end with one.
+    Blank lines and trailing tabs are removed. Spaces stay, because a password can end with one.
     Raises `ConfigError` for a file that is missing, unreadable, empty, or has several lines without `lines`,
     and for `file` if others than its owner can access it.
     """
@@ -353,7 +353,7 @@ def read_credential(
         raise ConfigError(f"{file}: the {name} in it is not UTF-8 text") from exc
     except (OSError, ValueError) as exc:
         raise ConfigError(f"{file}: the {name} in it cannot be read: {why(exc)}") from exc
-    content = "\n".join(line.rstrip("\r\t") for line in content.split("\n")).strip("\n")
+    content = "\n".join(line.rstrip("\t") for line in content.splitlines() if line.strip())
     try:
         printable(content.replace("\n", " ") if lines else content)
     except Invalid as exc:

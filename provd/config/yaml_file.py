@@ -21,6 +21,11 @@ PARSER = input_parser.new_parser(strict=True, not_given=input_parser.EMPTY)
 LARGEST_FILE = 256 * 1024
 EXTENSION = "x-"
 """Keys at the top level that begin with it are only a place for anchors, as in Docker Compose."""
+ADVICE = {
+    "mapping values are not allowed": "check the indentation, and put a space after each key's colon",
+    "cannot start any token": "remove it, or put the text in quotes",
+}
+"""By words in PyYAML's error."""
 
 
 @frozen
@@ -82,10 +87,7 @@ class Document:
             reason = exc.problem or "is not YAML"
             if "tag handle" in reason:  # quotes the word
                 reason = "text that begins with ! must be in quotes"
-            elif reason == "mapping values are not allowed here":
-                reason += (
-                    ": check the indentation, put a space after each key's colon, and quote text with ': '"
-                )
+            reason += next((f": {advice}" for words, advice in ADVICE.items() if words in reason), "")
             raise self.broken(mark.line + 1 if mark else 1, reason) from exc
         except yaml.reader.ReaderError as exc:
             line = 1 + text.count("\n", 0, exc.position)
@@ -125,8 +127,13 @@ class Document:
             return None
         if node.style is None:
             return Unquoted(node.value)
+        try:
+            # JSON escapes an emoji as two surrogates, which PyYAML does not join.
+            text = node.value.encode("utf-16", "surrogatepass").decode("utf-16")
+        except UnicodeDecodeError as exc:
+            raise self.broken(self.line(path), "has half of a surrogate pair") from exc
         # A block after > or | ends with a line break that nobody means.
-        return node.value.rstrip("\n") if node.style in (">", "|") else node.value
+        return text.rstrip("\n") if node.style in (">", "|") else text
 
     def line(self, path: KeyPath) -> int:
         """The line of the key, or of the nearest enclosing key in the file."""

@@ -56,7 +56,8 @@ def server_context(certificate: Path, key: Path | None = None) -> ssl.SSLContext
         context.load_cert_chain(certificate, key, password="")
     except (OSError, ValueError) as exc:
         files = f"{certificate} and {key}" if key is not None else str(certificate)
-        raise ConfigError(f"cannot use the HTTPS certificate in {files}: {exc}") from exc
+        advice = ". It needs the PEM format, and a key without a passphrase" if "PEM lib" in str(exc) else ""
+        raise ConfigError(f"cannot use the HTTPS certificate in {files}: {exc}{advice}") from exc
     return context
 
 

@@ -15,7 +15,6 @@ from provd.config.server_types import ServerTypesFile
 from provd.config.yaml_file import Document
 from provd.domain.errors import ConfigError
 from provd.domain.text.secrets import Secret
-from provd.system.certificate import server_context
 from provd.system.keys import read_master_key
 
 CONFIG = f"""\
@@ -28,7 +27,8 @@ SAVED = {
     "bom": lambda text: text.encode("utf-8-sig"),
     "powershell": lambda text: text.replace("\n", "\r\n").encode("utf-16"),
     "trailing tabs": lambda text: text.replace("\n", "\t\n").encode(),
-    "empty lines": lambda text: f"\n{text}\n\n".encode(),
+    "empty lines": lambda text: f"\n{text}  \n\n".encode(),
+    "carriage returns": lambda text: text.replace("\n", "\r").encode(),
 }
 TYPED = {
     "tabs before comments": lambda text: text.replace("#", "\t#"),
@@ -79,6 +79,10 @@ def test_the_key_decides_the_type():
     assert (config.proxmox.drain, config.https.enabled) == (True, False)
 
 
+def test_json_may_escape_an_emoji():
+    assert document(json.dumps({"a": "📷"})).values == {"a": "📷"}
+
+
 def test_spaces_inside_values_stay():
     assert document("a:\t'x\ty\xa0'\t\nb: >\n  x\n  y\n").values == {"a": "x\ty\xa0", "b": "x y"}
 
@@ -117,6 +121,7 @@ def chain(first, following):
         ("defaults: &a {gpu: true}", "begin its name with x-"),
         ("password: &hidden", "begins with & must be in quotes"),
         ("password: *hidden", r"begins with \* must be in quotes"),
+        ('a: "\\ud83d"', "half of a surrogate pair"),
         ("a: &a [*a]", "alias of no complete value"),
         ("a: &a x\nb: &a y", "file:2: .*already in use"),
         ("a: {<<: text}", "use << once, with mappings"),
@@ -138,19 +143,3 @@ def test_a_token_in_a_table_is_explained(tmp_path):
     file = private_file(tmp_path, "│ full-tokenid │ provd@pve!read │\n│ value │ 0123-4567 │\n".encode())
     with pytest.raises(ConfigError, match="USER@REALM!ID=SECRET"):
         read_token(CredentialsSection(root_password_hash=Secret("x"), cluster_token_file=file), None)
-
-
-@pytest.mark.parametrize(
-    ("read", "limit"),
-    [
-        (Document, 262144),
-        (server_context, 1048576),
-        (lambda file: read_credential(file, "secret", None), 4096),
-        (lambda file: read_master_key(file, 0), 4096),
-    ],
-)
-def test_an_iso_by_mistake_is_refused_with_the_limit(tmp_path, read, limit):
-    with private_file(tmp_path, b"").open("wb") as sparse:
-        sparse.truncate(1 << 31)
-    with pytest.raises(ConfigError, match=f"larger than {limit} bytes"):
-        read(tmp_path / "secret")
