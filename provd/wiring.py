@@ -54,6 +54,7 @@ from provd.operations.create_cluster import ClusterCreator
 from provd.operations.decommission import Decommission, DecommissionStarter
 from provd.operations.inventory import hardware_id_of, unregister
 from provd.operations.machines.boot_scripts import BootScripts
+from provd.operations.machines.installer_log_reports import InstallerLogReports
 from provd.operations.machines.installer_requests import InstallerRequests
 from provd.operations.machines.live_reports import LiveReports
 from provd.operations.machines.wipe_reports import WipeReports
@@ -262,6 +263,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     installer_access,
                     trail.heard,
                     WipeReports(fleet, installer_requests.identity, installer_requests.check_clock),
+                    InstallerLogReports(fleet, operations, installer_requests.identity),
                 ),
                 boot=boot,
                 boot_policy=HostBootPolicy(fleet, config.pxe.unknown, trail.heard, lambda: boot.has_shim),

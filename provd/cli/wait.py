@@ -31,8 +31,11 @@ class Steps:
 
     def update(self, operation_id: int) -> None:
         self.operation = self._client.get(f"/api/operations/{operation_id}")
-        self.steps = self._client.get(f"/api/operations/{operation_id}/progress")["steps"]
+        progress = self._client.get(f"/api/operations/{operation_id}/progress")
+        self.steps = progress["steps"]
         self.notes = list(notes(self._client, self.operation))
+        if self.operation["active"] and (percent := progress.get("installer_percent")) not in (None, 100):
+            self.notes.append(f"Installer at {percent}%: {progress['installer_step']}")
 
     def __rich__(self) -> Group:
         grid = Table.grid(padding=(0, 1))

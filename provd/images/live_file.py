@@ -27,11 +27,11 @@ def can_start_relay(directory: Path, system: LiveSystem) -> bool:
     return is_for_pcs and system.is_usable()
 
 
-def live_file(directory: Path, system: LiveSystem, settings: bytes, *, tools: bool = True) -> CompositeFile:
-    """`settings` is from `settings_archive`. `tools`: the task needs them. Raises `BadImage`."""
+def live_file(directory: Path, system: LiveSystem, settings: bytes) -> CompositeFile:
+    """`settings` is from `settings_archive`. Raises `BadImage`."""
     initrd, drivers = find(directory / INITRD), find(directory / DRIVERS)
     parts = (initrd.whole, cpio.padding(initrd.size), drivers.whole)
-    programs = {**system.binaries, **(system.tools if tools else {})}
+    programs = {**system.binaries, **system.tools}
     return _extend(CompositeFile(parts, etag(LIVE, initrd, drivers)), system, programs, settings)
 
 

@@ -12,6 +12,10 @@ network card that booted has an address, and all disks are in /dev. The exit sta
 is next: 0 starts the Proxmox installer from /proxmox.iso, without a restart of the machine; 3 powers the
 machine off; any other restarts it.
 
+`guest/relay.sh` goes on beside the installer. It sends the reports `installer-disks` and `installer-log`.
+When the boot loader starts the installer directly, its initrd has only 2 and 3, without a task, for the
+relay.
+
 To add a task, add a script, and pass its name and variables to `settings_archive`. `guest/functions.sh` has
 functions for all tasks, such as:
 

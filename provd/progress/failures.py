@@ -26,7 +26,12 @@ class Failure:
 
 
 def explain(
-    operation: Operation, ended_in: State | None, lines: Sequence[Activity], wipe: Wipe | None = None
+    operation: Operation,
+    ended_in: State | None,
+    lines: Sequence[Activity],
+    wipe: Wipe | None = None,
+    *,
+    installer_failed: bool = False,
 ) -> Failure | None:
     """`ended_in`: the state in which the host failed; None if it did not. `wipe`: of this operation."""
     if operation.outcome not in (Outcome.FAILED, Outcome.CANCELLED):
@@ -34,6 +39,8 @@ def explain(
     milestone = MILESTONES.get(ended_in) if ended_in is not None else None
     unchanged = milestone.left if milestone is not None else (UNCHANGED[operation.kind],)
     left = [sentence.format(host=operation.hostname) for sentence in unchanged]
+    if installer_failed and ended_in is State.INSTALLING and operation.outcome is Outcome.FAILED:
+        left = []  # The reason says what the log shows about the disks.
     if wipe is not None and wipe.ordered_at is not None:
         left = list(erased_data(wipe)) or left
         # It says "Nothing is erased until then".

@@ -20,10 +20,13 @@ from deploy.lab.vm_guest.iso import build_iso
 from deploy.lab.vm_guest.packages import CannotFetch, default_cache
 from deploy.lab.vm_guest.qemu import accelerator
 from deploy.lab.vm_lab.vm_lab import NO_SELF_TESTS
+from provd.images.composite_file import CompositeFile
 from provd.images.files import ImageFiles
 from provd.images.installer_files import INITRD, ISO, KERNEL
-from provd.images.iso import PLACEHOLDER
-from provd.images.live_file import live_file
+from provd.images.iso import PLACEHOLDER, inspect
+from provd.images.iso9660 import Volume
+from provd.images.live_file import live_file, with_relay
+from provd.installer.log import parse_log
 from provd.live_system.settings import settings_archive
 from provd.live_system.system import build_system, find_program
 from timeouts import TIMEOUT
@@ -103,7 +106,11 @@ async def run(image: Path, scratch: Path, web: Web, variables: Mapping[str, obje
     """Start a machine with the live system, and return its console when it is off or restarts."""
     common = {"mac": MAC, "url": f"http://10.0.2.2:{web.port}/report", "token": "secret"}
     settings = settings_archive(common | variables, {"placeholder": PLACEHOLDER})
-    file = live_file(image, build_system(), settings, tools=variables["task"] != "install")
+    file = live_file(image, build_system(), settings)
+    return await boot(image, scratch, file, *devices)
+
+
+async def boot(image: Path, scratch: Path, file: CompositeFile, *devices: str) -> str:
     with (scratch / "live.img").open("wb") as initrd:
         for part in file.parts:
             initrd.write(part if isinstance(part, bytes) else part.path.read_bytes())
@@ -176,3 +183,43 @@ async def test_a_disk_that_is_failing(image: Path, tmp_path: Path) -> None:
     assert path == "/report/failed"
     assert text.startswith("/dev/nvme0n1 is failing: ")
     assert "FAILED" in text
+
+
+SWITCHING_INIT = b"""\
+#!/bin/busybox sh
+/bin/busybox --install -s /bin
+mkdir /proc /new
+mount -t proc proc /proc
+for module in /modules/*; do insmod $module; done
+mount -t tmpfs tmpfs /new
+cp -a /bin /stage /new
+exec switch_root /new /stage
+"""
+FAILING_STAGE = b"""\
+#!/bin/sh
+mkdir -p /tmp /proc /run/proxmox-installer
+mount -t proc proc /proc
+ip link set eth0 up
+ip address add 10.0.2.15/24 dev eth0
+echo '{"disks": {}}' >/run/proxmox-installer/run-env-udev.json
+until ls /proc/*/root/tmp/installer-disks.errors 2>&-; do sleep 1; done
+echo 'ERROR: Installation failed: no reply from /?token=abc' >/tmp/auto_installer.log
+kill -TERM -1
+until ls /proc/*/root/tmp/sent 2>&-; do sleep 1; done
+poweroff -f
+"""
+
+
+async def test_the_relay_outlives_the_initrd_and_sigterm(image: Path, tmp_path: Path) -> None:
+    """In a direct boot, with an installer that switches its root and fails as the real one does."""
+    with (image / ISO).open("rb") as iso:
+        volume = Volume(iso)
+        original = b"".join(volume.pieces(inspect(iso).initrd))
+    scripts = [cpio.file("init", SWITCHING_INIT, 0o755), cpio.file("stage", FAILING_STAGE, 0o755)]
+    initrd = CompositeFile((original, gzip.compress(cpio.archive(scripts))), "")
+    async with web_server() as web:
+        settings = settings_archive({"url": f"http://10.0.2.2:{web.port}", "token": "secret"}, {})
+        print(await boot(image, tmp_path, with_relay(initrd, build_system(), settings)))
+    reports = {path: text for path, _, text in web.reports}
+    assert reports["/installer-disks"] == '{"disks": {}}\n'
+    assert parse_log(reports["/installer-log"]).error == "no reply from /?token=[removed]"

@@ -14,6 +14,8 @@ class Faults:
     """The first answer file gets lost. An operator at the console requests it again."""
     memory_fails: bool = False
     """Half of the memory is missing from the second installation on."""
+    write_error: bool = False
+    """The installer fails after it has erased the disk."""
     webhook_lost: bool = False
     duplicate_webhook: bool = False
     wrong_host_keys_in_webhook: bool = False

@@ -18,7 +18,7 @@ from deploy.lab.machine.answer_rules import (
     check_answer,
     check_document,
 )
-from deploy.lab.machine.errors import InstallerRefused
+from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.hardware import Hardware
 from deploy.lab.machine.ipxe import Boots
 from deploy.lab.machine.reports import system_information
@@ -70,8 +70,11 @@ class Installer:
         if lose_first_response:
             await post_and_hang_up(url, body=_body(document), headers=headers)
             self.say("the answer file got lost; requesting it again")
-        reply = await self._post(url, document, headers, pin)
-        self._check_status(reply, "fetching the answer failed")
+        try:
+            reply = await self._post(url, document, headers, pin)
+            self._check_status(reply, "fetching the answer failed")
+        except InstallerRefused as refusal:
+            raise AnswerNotFetched(str(refusal)) from refusal
         if len(reply.body) >= ANSWER_AT_MOST:
             raise InstallerRefused("fetching the answer failed: the body is too large")
         if self.strict and reply.content_type.lower().startswith("application/json"):

@@ -23,7 +23,7 @@ from deploy.lab.cluster.machine import Machine as PveRoot
 from deploy.lab.cluster.machine import install_pve_tools
 from deploy.lab.machine import sshd
 from deploy.lab.machine.answer_rules import InstallOrder
-from deploy.lab.machine.errors import InstallerRefused
+from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.firmware import network_boot
 from deploy.lab.machine.hardware import Disk, Hardware, Nic, hostile, nuc
@@ -33,6 +33,7 @@ from deploy.lab.machine.ipxe import Boots, Image
 from deploy.lab.machine.kernel_view import write_kernel_view
 from deploy.lab.machine.live_system import LiveSystem, Refused, find_settings
 from deploy.lab.machine.programs import install_programs
+from deploy.lab.machine.relay import Relay
 from deploy.lab.machine.reports import install_report
 from deploy.lab.machine.root_directory import build_root, make_host_keys
 
@@ -168,9 +169,12 @@ class Machine:
                 return settings["task"] != "wipe"
             boots = evolve(boots, initrds=(*boots.initrds, image))
         if boots is not None:
+            relay = Relay(settings, self.ip)
             try:
-                return await self._install(boots)
+                return await self._install(boots, relay)
             except InstallerRefused as refusal:
+                if not isinstance(refusal, AnswerNotFetched):
+                    await relay.log(f"ERROR: Installation failed: {refusal}")
                 self.shell_reason = str(refusal)
                 self._enter(Phase.INSTALLER_SHELL, f"Installation aborted - {refusal}")
                 await trio.sleep_forever()
@@ -219,7 +223,7 @@ class Machine:
 
     # --- installation ----------------------------------------------------------------------------
 
-    async def _install(self, boots: Boots) -> bool:
+    async def _install(self, boots: Boots, relay: Relay) -> bool:
         """Install the system. Raises `InstallerRefused` where the real installer opens a shell."""
         hardware, faults = self._hardware(), self.faults
         if faults.memory_fails and self.has_system:
@@ -231,6 +235,7 @@ class Machine:
         if not {"proxmox-start-auto-installer", "proxauto"} & set(boots.kernel.arguments.split()):
             raise InstallerRefused("the graphical installer waits for input")
         installer = Installer(hardware=hardware, release=self.release, source_ip=self.ip, say=self._say)
+        await relay.send_disks(hardware)
         order = await installer.fetch_order(
             f"{self.public_url}/api/boot/answer",
             token=find_token(boots),
@@ -245,9 +250,20 @@ class Machine:
         for disk in order.disks:
             self._erase(disk)
             self._say(f"wipes {disk.device}")
-        await self._moment(4)
+        await relay.log("INFO: Calling low-level installer", "INFO: progress   2.0 % - create partitions")
+        await self._moment(2)
+        if faults.write_error:
+            await relay.log(
+                "INFO: progress 100.0 % - installation finished",
+                "ERROR: Installation failed: low level installer returned early: "
+                f"unable to partition harddisk '{order.disks[0].device}'",
+            )
+            return True  # provd sets reboot-on-error
+        await relay.log("INFO: progress  50.0 % - configuring base system")
+        await self._moment(2)
         machine_id, keys = await self._write_system(order, boots, first_boot)
         self.write_boot_loader(order)
+        await relay.log("INFO: Installation done.")
         await self._report(installer, order, machine_id, keys)
         await self._moment(1)
         return order.reboot_mode == "reboot"

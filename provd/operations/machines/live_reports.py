@@ -13,6 +13,7 @@ from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.images.installer_access import InstallerAccess
 from provd.operations.machines.active_host import authenticated_host
+from provd.operations.machines.installer_log_reports import INSTALLER_LOG, InstallerLogReports
 from provd.operations.machines.wipe_reports import WipeReports
 from provd.operations.runner import Operations
 from provd.store.host_changes import Fleet
@@ -37,6 +38,7 @@ class LiveReports:
     installer_access: InstallerAccess
     heard: Callable[[Contact], None]
     wipe_reports: WipeReports
+    log_reports: InstallerLogReports
 
     async def report(self, host_id: HostId, token: Secret, kind: str, body: bytes, address: str = "") -> str:
         """Returns the response for the task.
@@ -47,6 +49,9 @@ class LiveReports:
         active = authenticated_host(self.fleet, host_id, token, lambda operation: token_of(operation.id))
         if self.fleet.store.read(lambda db: wipes.find(db, active.operation.id)) is not None:
             return await self.wipe_reports.report(active, kind, body, address)
+        if kind == INSTALLER_LOG:
+            await self.log_reports.report(active, body, address)
+            return "noted\n"
         if self.fleet.boots(active.host) is not Boots.INSTALLER or kind not in list(Report):
             raise MachineRefused(f"{active.host.hostname} is {active.host.state}")
         if sender := self.wipe_reports.identity.foreign_sender(active.host, (), address):

@@ -18,6 +18,7 @@ from provd.web.json_views import (
     activity_view,
     operation_view,
 )
+from provd.web.operations.installer_log import InstallerLogView, installer_log_view
 from provd.web.operations.log_download import download
 from provd.web.operations.operation_status import ProgressView, progress_view
 from provd.web.rendering import fragment, wants_fragment
@@ -78,6 +79,12 @@ def blueprint(parts: Parts) -> Blueprint:
     ) -> Annotated[Response, Media("text/plain"), Media("application/x-ndjson")]:
         """Download the log of an operation."""
         return download(parts.store, read(lambda db: operations.get(db, operation_id)), form)
+
+    @api.get("/operations/<id:operation_id>/installer-log")
+    @endpoint
+    async def get_installer_log(operation_id: OperationId) -> InstallerLogView:
+        """Get the progress and log of the Proxmox installer in a rebuild."""
+        return installer_log_view(parts.store, read(lambda db: operations.get(db, operation_id)))
 
     @api.post("/operations/<id:operation_id>/cancel")
     @endpoint

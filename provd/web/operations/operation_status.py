@@ -17,6 +17,7 @@ from provd.store.machines import wipes
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.host_views import lacks_password
 from provd.web.json_views import Time, rfc3339
+from provd.web.operations.installer_log import installer_log_view
 from provd.web.operations.operation_steps import Step, steps
 from provd.web.operations.wipe import certificate
 
@@ -52,7 +53,9 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     latest = read(lambda db: operations.latest(db, 1, host_id=host.id)) if host is not None else []
     newer = latest[0].id if latest and latest[0].id != operation.id else None
     failed_step = newer is None and any(step.outcome is Outcome.FAILED for step in profile)
+    installer = installer_log_view(parts.store, operation)
     return {
+        "installer": installer,
         "can_repeat_profile": failed_step and host is not None and parts.cluster_access.can_log_in(host),
         "steps": steps(operation, host.state if host is not None else None, departure, lines, wipe),
         "wipe": certificate(operation, wipe) if wipe is not None else None,
@@ -61,7 +64,13 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
         "old_settings": old,
         "missing": Missing.from_json(old.missing).by_kind if old is not None and old.missing else {},
         "undo": undo,
-        "failure": explain(operation, _ended_in(lines), _evidence(parts, operation), wipe),
+        "failure": explain(
+            operation,
+            _ended_in(lines),
+            _evidence(parts, operation),
+            wipe,
+            installer_failed=bool(installer["error"]),
+        ),
         "retry": _retry(operation, host) if newer is None else None,
         "newer": newer,
         "needs_password": operation.active and host is not None and lacks_password(parts, host, operation),
@@ -88,6 +97,9 @@ class ProgressView(TypedDict):
     steps: Sequence[StepView]
     profile: Sequence[ProfileStepView]
     undo: Sequence[str]
+    installer_percent: int | None
+    """None if the Proxmox installer has reported no progress."""
+    installer_step: str
 
 
 def progress_view(parts: Parts, operation: Operation) -> ProgressView:
@@ -98,6 +110,8 @@ def progress_view(parts: Parts, operation: Operation) -> ProgressView:
             {"title": step.title, "outcome": step.outcome, "detail": step.detail} for step in found["profile"]
         ],
         "undo": found["undo"],
+        "installer_percent": found["installer"]["percent"],
+        "installer_step": found["installer"]["step"],
     }
 
 

@@ -1,0 +1,46 @@
+"""Simulates the installer's files, and the relay that sends them (provd/live_system/guest/relay.sh)."""
+
+import json
+from collections.abc import Mapping
+from contextlib import suppress
+
+from attrs import field, frozen
+
+from deploy.lab.machine.errors import InstallerRefused
+from deploy.lab.machine.hardware import Hardware
+from deploy.lab.machine.requests import request
+
+
+def udev_file(hardware: Hardware) -> str:
+    """/run/proxmox-installer/run-env-udev.json"""
+    disks = {str(index): disk.udev for index, disk in enumerate(hardware.disks)}
+    return json.dumps({"disks": disks, "nics": {nic.name: nic.udev for nic in hardware.nics}}) + "\n"
+
+
+@frozen
+class Relay:
+    settings: Mapping[str, str] | None
+    """None: the initrd has no relay, and nothing is sent."""
+    source_ip: str
+    _lines: list[str] = field(init=False, factory=lambda: ["INFO: Starting auto installer"])
+
+    async def send_disks(self, hardware: Hardware) -> None:
+        await self._send("installer-disks", udev_file(hardware))
+
+    async def log(self, *lines: str) -> None:
+        self._lines.extend(lines)
+        await self._send("installer-log", "\n".join(["==> auto_installer.log <==", *self._lines, ""]))
+
+    async def _send(self, kind: str, body: str) -> None:
+        """The installer goes on whatever provd responds."""
+        if self.settings is None:
+            return
+        with suppress(InstallerRefused):
+            await request(
+                "POST",
+                f"{self.settings['url']}/{kind}",
+                source_ip=self.source_ip,
+                body=body.encode(),
+                headers={"authorization": f"Bearer {self.settings['token']}"},
+                at_most=4096,
+            )

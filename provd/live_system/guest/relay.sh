@@ -1,0 +1,51 @@
+# Runs beside the Proxmox installer, and sends its disk list and its log to provd. It only reads.
+# Each report has the whole log, shortened, so a lost or repeated report does no harm.
+. /settings
+. /installer-log.sh
+
+installer=/proc/1/root
+disk_list=$installer/run/proxmox-installer/run-env-udev.json
+
+# After an error, the installer sends SIGTERM to all processes at once, and SIGKILL two seconds later.
+trap '' HUP INT TERM
+
+# send KIND FILE. Fails if another attempt can help.
+send() {
+    timeout -s KILL 10 wget -q -O /dev/null --header "Authorization: Bearer $token" --post-file "$2" "$url/$1" \
+        2>"/tmp/$1.errors" || grep -Eq 'HTTP/[0-9.]* (400|404|413) ' "/tmp/$1.errors"
+}
+
+# The list is one line, so it is complete when it has a line end.
+send_disks() {
+    until [ -s $disk_list ] && [ "$(tail -c 1 $disk_list | wc -l)" = 1 ]; do sleep 0.2; done
+    until send installer-disks $disk_list; do sleep 2; done
+}
+
+has_exited() {
+    [ -n "$pid" ] && [ ! -e "/proc/$pid" ]
+}
+
+# Wait about five seconds, or until the installer has ended.
+wait_for_news() {
+    for _ in $(seq 25); do
+        sleep 0.2
+        [ -z "$ended" ] && [ -e $installer/tmp/auto_installer.log ] || continue
+        pid=${pid:-$(pidof -s proxmox-auto-installer)}
+        if has_exited || { [ -z "$pid" ] && grep -q '^ERROR: ' $installer/tmp/auto_installer.log; }; then
+            ended=yes
+            return
+        fi
+    done
+}
+
+send_disks &
+pid= ended=
+while :; do
+    wait_for_news
+    {
+        # This comes first, so that the log below is final if the line is there.
+        ! has_exited || echo '==> exited <=='
+        installer_log $installer/tmp
+    } >/tmp/log
+    [ ! -s /tmp/log ] || cmp -s /tmp/log /tmp/sent || { send installer-log /tmp/log && mv /tmp/log /tmp/sent; }
+done
