@@ -29,11 +29,9 @@ from timeouts import TIMEOUT
 CHECKOUT = Path(__file__).parents[2]
 CHECKOUT_INSIDE, LIBRARIES_INSIDE = "/srv/provd", "/srv/libraries"
 CACHE = Path("/var/cache/provd-tests")
-PACKAGES = {
-    "bookworm": "systemd-sysv,passwd,iproute2,ipxe,python3-venv",
-    "trixie": "systemd-sysv,passwd,iproute2,ipxe,python3",
-}
-"""Only the installation from a checkout needs python3-venv."""
+NEEDED = re.findall(r"^[^#\s]+", (CHECKOUT / "deploy/debian/packages").read_text(), re.MULTILINE)
+PACKAGES = ",".join(["systemd-sysv", "passwd", "iproute2", "python3-venv", *NEEDED])
+"""The name of a cached file system has their digest, so a change builds a new one."""
 NO_MANUALS = """\
 for each in doc locale man; do
     rm -r "$1/usr/share/$each"
@@ -79,12 +77,12 @@ def debian(release: str) -> Path:
         options = (
             "--quiet",
             "--variant=essential",
-            f"--include={PACKAGES[release]}",
+            f"--include={PACKAGES}",
             f"--extract-hook={NO_MANUALS}",
         )
         run("mmdebstrap", *options, release, str(new))
 
-    return cached(f"{release}-{digest(PACKAGES[release] + NO_MANUALS)}", build)
+    return cached(f"{release}-{digest(PACKAGES + NO_MANUALS)}", build)
 
 
 def libraries(release: str) -> Path:

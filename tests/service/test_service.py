@@ -1,4 +1,4 @@
-"""The life of an installation: from a checkout on Debian 12, and from the package on Debian 13."""
+"""The life of an installation: from a checkout on Debian 12 and 13, and from the package on Debian 13."""
 
 import json
 import re
@@ -7,10 +7,12 @@ from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
+import pytest
+
 from images.iso_maker import make_iso
 from provd.doctor.clock import STA_UNSYNC
 from provd.doctor.clock import status as kernel_clock
-from service.container import CHECKOUT_INSIDE, Container, container, needs_containers
+from service.container import CHECKOUT_INSIDE, PYTHON, Container, container, needs_containers
 from service.package import PACKAGE_INSIDE, build_package, install_package
 from timeouts import TIMEOUT
 
@@ -25,9 +27,10 @@ credentials: {{root_password_hash: "$6$salt${"x" * 86}"}}
 MAC = "52:54:00:00:00:01"
 
 
-def test_checkout() -> None:
+@pytest.mark.parametrize("release", ["bookworm", "trixie"])
+def test_checkout(release: str) -> None:
     """provd comes back after mistakes, updates and a power failure. Then it is removed without a trace."""
-    with container("bookworm") as machine:
+    with container(release) as machine:
         machine.power_on()
         before = traces(machine)
         connect(machine)
@@ -40,6 +43,7 @@ def test_checkout() -> None:
             lambda: re.search(r"sign in at http\S+/sign-in\?token=", machine.run("journalctl", "-u", "provd"))
         )
         correct_a_mistake(machine)
+        run_doctor(machine)
         start_rebuild(machine)
         for arguments, version in (((), "2"), (("--rollback",), "1")):
             machine.run(INSTALL, *arguments)
@@ -58,12 +62,15 @@ def test_package(tmp_path: Path) -> None:
     package = build_package(tmp_path)
     with container("trixie") as machine:
         machine.power_on()
+        # Only the installation from a checkout needs these.
+        machine.run("dpkg", "--purge", "python3-venv", f"python{PYTHON['trixie']}-venv")
         before = traces(machine)
         connect(machine)
         assert "https://192.0.2.1:8080/sign-in?token=" in install_package(machine, package, tmp_path)
         assert "Image" in problems(machine)
         import_image(machine)
         correct_a_mistake(machine)
+        run_doctor(machine)
         start_rebuild(machine)
         machine.run("dpkg", "--install", PACKAGE_INSIDE)
         assert configuration(machine).read_text() == CONFIG
@@ -93,6 +100,17 @@ def correct_a_mistake(machine: Container) -> None:
     assert problems(machine).keys() == {"Machines"}
     if kernel_clock() & STA_UNSYNC:
         wait_until(lambda: "Clock" in {check["name"] for check in status(machine)["problems"]})
+
+
+def run_doctor(machine: Container) -> None:
+    """The unit's restrictions stop none of the checks, and do not hide the ARP table."""
+    checks = json.loads(machine.run("provd", "doctor", "--output", "json", check=False))["checks"]
+    assert "Traceback" not in machine.run("journalctl", "-u", "provd"), checks
+    ports = [check["message"] for check in checks if check["name"] == "ports"]
+    assert ports, checks
+    assert all(message.startswith("provd listens on") for message in ports), ports
+    pid = machine.run("systemctl", "show", "--property=MainPID", "--value", "provd").strip()
+    assert "HW address" in machine.run("cat", f"/proc/{pid}/root/proc/{pid}/net/arp")
 
 
 def start_rebuild(machine: Container) -> None:
