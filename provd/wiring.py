@@ -3,7 +3,7 @@
 Parts that others depend on are opened first and closed last: the database is outermost.
 """
 
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager
 from functools import partial
 from pathlib import Path
@@ -54,6 +54,7 @@ from provd.operations.create_cluster import ClusterCreator
 from provd.operations.decommission import Decommission, DecommissionStarter
 from provd.operations.inventory import hardware_id_of, unregister
 from provd.operations.machines.boot_scripts import BootScripts
+from provd.operations.machines.disk_reports import DiskReports
 from provd.operations.machines.installer_log_reports import InstallerLogReports
 from provd.operations.machines.installer_requests import InstallerRequests
 from provd.operations.machines.live_reports import LiveReports
@@ -149,7 +150,6 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             seal,
             partial(mode_file_of, config),
             live_system,
-            partial(disks_of, config, server_types),
         )
         disk_wipe = DiskWipe(
             fleet=fleet, network_start=network_start, deadlines=deadlines, installer_access=installer_access
@@ -195,6 +195,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     survey=connection.survey,
                     machine_of=admin.machine_of,
                     migrations_of=admin.migrations,
+                    boot_mode=installer_access.boot_mode,
                     access=access,
                     protection=protection,
                     power=power,
@@ -208,6 +209,9 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             decommission_starter = DecommissionStarter(
                 fleet, access, connection, passwords, operations, drain=config.proxmox.drain
             )
+            disk_reports = DiskReports(
+                fleet, deadlines, lambda host: plan_or_reason(config, server_types.of(host), host)
+            )
             installer_requests = InstallerRequests(
                 config=config,
                 server_types=server_types,
@@ -219,6 +223,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 mac_of=boot.mac_of,
                 other_sender=boot.other_sender,
                 clock_difference=connection.clock_difference,
+                disks=disk_reports,
             )
             yield Parts(
                 config=config,
@@ -254,7 +259,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 cluster_monitor=ClusterMonitor(access, config.ssh, connection, member_keys, fleet),
                 cluster_access=access,
                 boot_scripts=BootScripts(
-                    config, server_types, fleet, tool_starter, installer_access, trail.heard
+                    config, server_types, fleet, tool_starter, installer_access, trail.heard, disk_reports
                 ),
                 installer_requests=installer_requests,
                 live_reports=LiveReports(
@@ -263,6 +268,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     installer_access,
                     trail.heard,
                     WipeReports(fleet, installer_requests.identity, installer_requests.check_clock),
+                    disk_reports,
                     InstallerLogReports(fleet, operations, installer_requests.identity),
                 ),
                 boot=boot,
@@ -304,12 +310,6 @@ def known_images(library: ImageLibrary) -> list[KnownImage]:
         )
         for image in library.everything()
     ]
-
-
-def disks_of(config: Config, server_types: ServerTypes, host: Host) -> Sequence[str]:
-    """The disks that an installation of the host erases."""
-    plan = plan_or_reason(config, server_types.of(host), host)
-    return () if isinstance(plan, str) else plan.disks
 
 
 def mode_file_of(config: Config, image: Image, token: Secret) -> bytes:

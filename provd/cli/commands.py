@@ -26,6 +26,7 @@ from provd.cli.operations import operation
 from provd.cli.output import print_checks
 from provd.cli.power import boot_once, power, trust_bmc
 from provd.cli.status import status
+from provd.cli.system_disks import disks
 from provd.cli.wipe import certificate, wipe
 from provd.deprecated import commands as deprecated_commands
 from provd.domain.errors import ConfigError, ProvdError, leaves_of
@@ -117,6 +118,7 @@ def man_page() -> None:
 for command in (power, boot_once, trust_bmc, wipe):
     host.add_command(command)
 operation.add_command(certificate)
+operation.add_command(disks)
 
 for command in (
     status,

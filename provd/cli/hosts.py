@@ -201,6 +201,13 @@ def adopt(client: Client, host: str, yes: bool) -> None:
 @click.option("--drain/--no-drain", default=None, help="Move a member's guests to other members first.")
 @click.option("--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart.")
 @click.option("--keep-entry", is_flag=True, help="Keep the member's entry and votes in the cluster.")
+@click.option(
+    "--disk",
+    "disks",
+    multiple=True,
+    metavar="SERIAL",
+    help="Install on this disk instead of the configured one. Repeat it for each disk of a RAID.",
+)
 @test_option
 @click.option(
     "--trust-first-machine", is_flag=True, help="The first machine that answers joins without a confirmation."
@@ -217,6 +224,7 @@ def rebuild(
     drain: bool | None,
     restart_guests: bool,
     keep_entry: bool,
+    disks: tuple[str, ...],
     test_minutes: int,
     trust_first_machine: bool,
     force: bool,
@@ -240,6 +248,8 @@ def rebuild(
     }
     if trust_first_machine:  # An older daemon refuses the field.
         body["trust_first_machine"] = True
+    if disks:
+        body["disks"] = list(disks)
     report = client.post(path, body, dry_run="true")
     if lacks_password(report) and sys.stdin.isatty():
         body["cluster_password"] = click.prompt("Root password of the cluster", hide_input=True, err=True)
@@ -249,6 +259,8 @@ def rebuild(
         raise Blocked(report["message"] + advice, report["checks"])
     print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
     confirm(f"This erases {', '.join(report['disks']) or 'the disk'} of {name}. Continue?", yes)
+    if report.get("serials"):
+        body["disks"] = report["serials"]
     finish(client, client.post(path, {**body, "force": name if force else None}), waits, output)
 
 

@@ -56,6 +56,8 @@ def notes(client: Client, operation: Json) -> list[str]:
     match host["attention"]:
         case "machine":
             return ["Confirm that this is your machine: provd machine list"]
+        case "disks" if operation["kind"] == "rebuild":
+            return [f"Select the disk to install on: provd operation disks {operation['id']}"]
         case "disks":
             return [f"Select the disks to erase: provd host wipe {host['hostname']}"]
         case "password":

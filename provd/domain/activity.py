@@ -101,6 +101,17 @@ class Event(StrEnum):
     """Started although checks were blocked."""
     REBUILD_NOT_STARTED = "rebuild.not_started"
 
+    # The disks of an installation
+    HOST_INSPECTED = "host.inspected"
+    """The live system has reported disks, network cards and memory."""
+    DISKS_UNDECIDED = "disks.undecided"
+    """The rebuild waits until an operator selects the disks."""
+    DISKS_SELECTED = "disks.selected"
+    DISKS_RENAMED = "disks.renamed"
+    """The installer will rename a pool or volume group on a disk that is kept."""
+    DISKS_UNVERIFIED = "disks.unverified"
+    """The installer did not report which disks it has erased."""
+
     # Disks are erased
     WIPE_STARTED = "wipe.started"
     WIPE_MACHINE = "wipe.machine"

@@ -8,6 +8,7 @@ from attrs import frozen
 
 from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Node
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import BOOTS, REBUILD_STATES, SETTLED, Boots, State
@@ -78,6 +79,8 @@ class OperationOptions:
     """The blocking checks that the operator overrode."""
     disks: tuple[WipedDisk, ...] | None = None
     """The known disks that a wipe erases or keeps. None: another kind of operation."""
+    system_disks: DiskSelection | None = None
+    """The disks that the checks of a rebuild have shown."""
     test_minutes: int = 0
     """How long the machine tests its memory before anything is erased. 0: no hardware test."""
     trust_first_machine: bool = False

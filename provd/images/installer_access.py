@@ -6,7 +6,7 @@ content, so that an HTTP cache can share files between operations (deploy/docs/i
 """
 
 import hmac
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 from contextlib import suppress
 
 from attrs import frozen
@@ -60,10 +60,8 @@ class InstallerAccess:
         seal: Seal,
         mode_file: Callable[[Image, Secret], bytes],
         live_system: LiveSystem = NO_LIVE_SYSTEM,
-        disks_of: Callable[[Host], Sequence[str]] = lambda host: (),
     ) -> None:
         self._elsewhere = config.proxmox.installer_url
-        self._disks_of = disks_of
         self._url = config.server.image_url
         self._public_url = config.server.public_url
         self.live_system = live_system
@@ -215,8 +213,7 @@ class InstallerAccess:
             "mode_sector": offer.image.mode_offset // MODE_FILE_SIZE,
         }
         if minutes := offer.operation.test_minutes:
-            disks = " ".join(self._disks_of(offer.host))
-            variables |= {"task": "test", "seconds": 60 * minutes, "disks": disks}
+            variables |= {"task": "test", "seconds": 60 * minutes}
         settings = settings_archive(variables, {"placeholder": PLACEHOLDER})
         return live_file(directory, self.live_system, settings)
 

@@ -1,20 +1,22 @@
 """Builds the answer file for the unattended installation of one machine. `plan.py` chooses its values.
 
 The installer uses the first device that matches a filter. So every selection must be exact: one property per
-filter, full device paths, an address with its prefix length. Source: the answer schema of the Proxmox
+device, full device paths, an address with its prefix length. Source: the answer schema of the Proxmox
 installer 8.4 to 9.2.
 """
 
 import tomli_w
 
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import CannotInstall, Invalid
 from provd.domain.hosts import Mac
-from provd.domain.installation.install_plan import RAIDS, InstallPlan, check_plan, disk_property
+from provd.domain.installation.install_plan import RAIDS, InstallPlan, check_plan
 from provd.domain.machines.hardware import Link
 from provd.domain.text import wording
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.images.installer_mode import TOKEN_SINCE
+from provd.installer.disk_setup import disk_selector
 from provd.installer.reports import SystemInfo
 
 OLDEST_RELEASE = (8, 4)
@@ -35,11 +37,12 @@ def build_answer(
     webhook_token: Secret,
     first_boot_url: str,
     fingerprint: str = "",
+    disks: DiskSelection | None = None,
 ) -> str:
     """Build the TOML text. Raises `CannotInstall` if the plan does not fit the machine or its installer.
 
     `boot_mac` is the registered MAC of the host, `fingerprint` that of provd's HTTPS certificate. The text
-    contains the hash of the root password.
+    contains the hash of the root password. Without `disks`, it is for a machine that provd has not seen.
     """
     if machine.product != plan.product:
         raise CannotInstall(
@@ -58,7 +61,7 @@ def build_answer(
     sections: Table = {
         "global": _global(plan),
         "network": _network(plan, machine, boot_mac),
-        "disk-setup": _disk_setup(plan),
+        "disk-setup": _disk_setup(plan, disks or DiskSelection(names=plan.disks)),
         "post-installation-webhook": _webhook(machine.installer, webhook_url, webhook_token) | pin,
         "first-boot": {"source": "from-url", "ordering": "fully-up", "url": first_boot_url} | pin,
     }
@@ -114,14 +117,8 @@ def _network(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> Table:
     return {"source": "from-dhcp"}
 
 
-def _disk_setup(plan: InstallPlan) -> Table:
-    """Full paths in `disk-list` are exact. If one is missing, the installer stops before erasing."""
-    named = disk_property(plan.disks[0])
-    table: Table = {"filesystem": plan.filesystem}
-    if named is not None:
-        table["filter"] = dict([named])
-    else:
-        table["disk-list"] = list(plan.disks)
+def _disk_setup(plan: InstallPlan, disks: DiskSelection) -> Table:
+    table: Table = {"filesystem": plan.filesystem, **disk_selector(disks)}
     if RAIDS[plan.filesystem]:
         table[plan.filesystem] = {"raid": plan.raid}
     return table

@@ -2,6 +2,8 @@
 
 from attrs import evolve, frozen
 
+from provd.domain.disks.resolution import UnclearDisk
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import CannotInstall
 from provd.domain.hosts import Host
 from provd.domain.installation.install_plan import InstallPlan
@@ -9,6 +11,7 @@ from provd.domain.machines.hardware import Hardware, Link
 from provd.domain.text.secrets import Secret
 from provd.installer.answer import build_answer
 from provd.installer.answer_schema import validation_errors
+from provd.installer.disk_setup import disk_selector
 from provd.installer.reports import Dmi, SystemInfo
 
 MASK = "••••••••"
@@ -45,6 +48,7 @@ def preview_answer(
             webhook_token=Secret(TOKEN),
             first_boot_url=f"{api}/first-boot-script?token={TOKEN}",
             fingerprint=fingerprint,
+            disks=disks_of(plan, hardware),
         )
 
     try:
@@ -52,6 +56,16 @@ def preview_answer(
         return AnswerPreview(masked=masked, wrong=validation_errors(built(plan), machine.installer))
     except CannotInstall as exc:
         return AnswerPreview(masked="", wrong=(str(exc),))
+
+
+def disks_of(plan: InstallPlan, hardware: Hardware | None) -> DiskSelection:
+    """The disks from the last hardware report. Placeholders stand for those that an inspection selects."""
+    selection = DiskSelection.shown(plan.disks, hardware.disks if hardware is not None else None)
+    try:
+        disk_selector(selection)
+    except UnclearDisk:
+        return DiskSelection(names=tuple(f"/dev/inspected-disk-{n + 1}" for n in range(len(plan.disks))))
+    return selection
 
 
 def machine_of(

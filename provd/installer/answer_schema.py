@@ -24,6 +24,7 @@ from provd.domain.text import wording
 from provd.domain.text.input_parser import InputErrors, new_parser, parse, show_path
 from provd.domain.text.secrets import Secret
 from provd.images.installer_mode import TOKEN_SINCE
+from provd.installer.disk_setup import PROPERTIES
 
 Release = tuple[int, int]
 
@@ -89,6 +90,16 @@ def one_property(properties: Mapping[str, str]) -> Mapping[str, str]:
     return properties
 
 
+def one_property_each(properties: Mapping[str, str]) -> Mapping[str, str]:
+    """Each property selects one disk. Wildcards may only surround its serial number or link."""
+    for name, value in properties.items():
+        if name not in PROPERTIES:
+            raise Invalid(f"must identify each disk by one of {', '.join(PROPERTIES)}")
+        if not re.fullmatch(r"[^*?[]+|\*?[^*?[]{6,}\*", value):
+            raise Invalid("has a pattern, which could match several devices")
+    return properties
+
+
 @frozen(kw_only=True)
 class Global:
     fqdn: Annotated[str, full_name]
@@ -129,7 +140,7 @@ class RaidOptions:
 class DiskSetup:
     filesystem: Annotated[str, one_of(*install_plan.RAIDS)]
     disks: Annotated[tuple[Annotated[str, whole_path], ...], override(rename="disk-list")] = ()
-    filter: Annotated[Mapping[str, str], one_property] | None = None
+    filter: Annotated[Mapping[str, str], one_property_each] | None = None
     zfs: RaidOptions | None = None
     btrfs: RaidOptions | None = None
 
@@ -138,7 +149,7 @@ class DiskSetup:
             yield (), "must have either disk-list or filter"
         if len(set(self.disks)) < len(self.disks):
             yield ("disk-list",), "names a disk twice"
-        levels, count = install_plan.RAIDS[self.filesystem], len(self.disks) or 1
+        levels, count = install_plan.RAIDS[self.filesystem], len(self.disks or self.filter or ()) or 1
         for name, options in (("zfs", self.zfs), ("btrfs", self.btrfs)):
             if options is not None and name != self.filesystem:
                 yield (name,), f"is not for {self.filesystem}"

@@ -12,9 +12,11 @@ from contextlib import suppress
 from ipaddress import ip_address
 from typing import Annotated, TypeVar
 
-from attrs import frozen
+from attrs import evolve, frozen
 from cattrs import override
 
+from provd.domain.disks.contents import content
+from provd.domain.disks.names import family
 from provd.domain.errors import BadDocument, Invalid
 from provd.domain.hosts import IPAddress, Mac
 from provd.domain.installation.products import installer_release
@@ -22,7 +24,7 @@ from provd.domain.installation.ssh_keys import parse_ssh_public_key
 from provd.domain.machines.hardware import MAX_NAME, Disk, Hardware, Link, hardware_name
 from provd.domain.machines.identity import Identity, real_serials, real_uuid
 from provd.domain.machines.wipe import DiskState, WipedDisk, named
-from provd.domain.text import input_parser
+from provd.domain.text import input_parser, wording
 from provd.domain.text.input_parser import InputErrors, KeyPath
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line, parse_json
@@ -53,6 +55,10 @@ def _links(entries: Objects) -> tuple[Link, ...]:
     return tuple(link for entry in entries if (link := _link(entry)) is not None)
 
 
+def _connected(entries: Objects) -> tuple[Link, ...]:
+    return _links(tuple(entry for entry in entries if _is_true(entry.get("carrier"))))
+
+
 def _link(entry: Mapping[str, object]) -> Link | None:
     """System information has its name as `link`, the report as `name`."""
     name, mac = entry.get("link", entry.get("name")), entry.get("mac")
@@ -76,8 +82,11 @@ def _management(entries: Objects) -> Link | None:
 def _disks(value: object) -> tuple[Disk, ...]:
     """Those that have a device name. The report is valid without any."""
     entries = value if isinstance(value, list) else []
-    found = [entry.get("udev-properties") for entry in entries[:MAX_REMEMBERED] if isinstance(entry, dict)]
-    disks = [Disk.of_udev(properties) for properties in found if isinstance(properties, dict)]
+    disks = [
+        evolve(Disk.of_udev(properties), system=_is_true(entry.get("is-bootdisk")))
+        for entry in entries[:MAX_REMEMBERED]
+        if isinstance(entry, dict) and isinstance(properties := entry.get("udev-properties"), dict)
+    ]
     return tuple(disk for disk in disks if disk.device)
 
 
@@ -208,13 +217,40 @@ class LiveDisk:
     size: int
     """In bytes."""
     usb: bool
+    vendor: Annotated[str, hardware_name] = ""
+    usb_serial: Annotated[str, hardware_name] = ""
+    rotational: bool = True
+    signatures: tuple[Annotated[str, hardware_name], ...] | None = None
+    """Type and label of each thing on it."""
+
+    @property
+    def wwn(self) -> str:
+        """As udev spells it."""
+        return f"0x{self.wwid.removeprefix('naa.')}" if self.wwid.startswith("naa.") else self.wwid
+
+    @property
+    def disk(self) -> Disk:
+        found = dict.fromkeys(content(*line.partition(" ")[::2]) for line in self.signatures or ())
+        if len(found) > 1:
+            found.pop("partitions", None)
+        return Disk(
+            device=self.device,
+            model=self.model,
+            serial=self.serial or self.usb_serial,
+            other_serial=self.usb_serial,
+            wwn="" if self.wwid.startswith("t10.") else self.wwn,  # That kind only repeats the serial number.
+            as_in_udev=family(self.device) == "nvme" or (self.vendor == "ATA" and not self.usb),
+            size=self.size,
+            rotational=self.rotational,
+            usb=self.usb,
+            contents=None if self.signatures is None else tuple(found),
+        )
 
     @property
     def wiped_disk(self) -> WipedDisk:
         """Named like udev's ID_SERIAL_SHORT and ID_WWN."""
-        wwn = f"0x{self.wwid.removeprefix('naa.')}" if self.wwid.startswith("naa.") else self.wwid
         return WipedDisk(
-            names=tuple(filter(None, (self.serial, wwn))),
+            names=tuple(filter(None, (self.serial, self.wwn))),
             device=self.device,
             model=self.model,
             serial=self.serial,
@@ -229,6 +265,16 @@ class LiveInfo(MachineInfo):
     boot: str
     """A random number of this start."""
     disks: tuple[LiveDisk, ...]
+    memory_mib: Annotated[int | None, _memory] = None
+    connected: Annotated[tuple[Link, ...], override(rename="network_interfaces"), _connected] = ()
+    """The network cards that have a link."""
+
+    @property
+    def described(self) -> str:
+        """Without the disks. The names of network cards are left out, because the installer changes them."""
+        cards = (f"{one.mac} ({'link' if one in self.connected else 'no link'})" for one in self.links[:8])
+        memory = f"; {wording.size(self.memory_mib << 20)} of memory" if self.memory_mib else ""
+        return f"inspected {self.identity.described}{memory}; network cards: {', '.join(cards)}"
 
     @property
     def wiped_disks(self) -> list[WipedDisk]:
@@ -286,6 +332,27 @@ def parse_system_info(body: bytes) -> SystemInfo:
 def parse_live_info(body: bytes) -> LiveInfo:
     """Raises `BadDocument`."""
     return _parse(LiveInfo, body)
+
+
+def _udev_disks(devices: Mapping[str, Mapping[str, object]]) -> tuple[Disk, ...]:
+    return tuple(disk for disk in map(Disk.of_udev, devices.values()) if family(disk.device))
+
+
+def _udev_macs(devices: Mapping[str, Mapping[str, object]]) -> tuple[Mac, ...]:
+    return tuple(filter(None, (_mac(str(card.get("ID_NET_NAME_MAC"))[3:]) for card in devices.values())))
+
+
+@frozen(kw_only=True)
+class UdevInfo:
+    """The installer's run-env-udev.json."""
+
+    disks: Annotated[tuple[Disk, ...], _udev_disks]
+    nics: Annotated[tuple[Mac, ...], _udev_macs] = ()
+
+
+def parse_udev_info(body: bytes) -> UdevInfo:
+    """Raises `BadDocument`."""
+    return _parse(UdevInfo, body)
 
 
 def parse_install_report(body: bytes) -> InstallReport:

@@ -18,7 +18,7 @@ BUSYBOX = "busybox"
 GUEST = files("provd.live_system").joinpath("guest")
 DIRECTORIES = ("bin", "dev", "etc", "lib", "proc", "sys", "tasks", "tmp")
 
-TOOLS = ("hdparm", "memtester", "nvme", "smartctl")
+TOOLS = ("blkid", "hdparm", "memtester", "nvme", "smartctl")
 """Programs that only some tasks need."""
 
 ELF, EM_X86_64 = b"\x7fELF", 62

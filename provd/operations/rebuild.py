@@ -14,6 +14,7 @@ already, and a step does nothing if it was done before.
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from datetime import timedelta
+from typing import Annotated
 
 import trio
 from attrs import frozen
@@ -29,6 +30,7 @@ from provd.cluster.ssh.temporary_key import KEY_LIVES, TemporaryKeys
 from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.checks import Check
+from provd.domain.disks.names import parse_disk
 from provd.domain.errors import Conflict, DeadlinePassed, Invalid, Reason
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.products import Product
@@ -63,7 +65,7 @@ from provd.store import activity, hosts, images, operations
 from provd.store.cluster import created_cluster, departures, rejoins, safeguards
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
-from provd.store.machines import identities
+from provd.store.machines import disk_selections, identities
 
 JOIN_TIME = timedelta(hours=4)
 """The end of the temporary SSH key's lifetime, which is kept for the join. An operator has to confirm the
@@ -85,6 +87,9 @@ class RebuildRequest:
     Containers always restart. provd never forces a guest to stop."""
     keep_entry: bool = False
     """Keep the member's entry in the cluster; the host joins again under it."""
+    disks: tuple[Annotated[str, parse_disk], ...] = ()
+    """Install on these disks instead of the configured ones. To erase exactly what a dry run has shown, send
+    its `serials`."""
     test_minutes: int = 0
     """Test the memory for so long, and the disks, before anything is erased. 0: no test."""
     trust_first_machine: bool = False
@@ -116,6 +121,7 @@ class RebuildStarter:
             drain=request.drain,
             restart_guests=request.restart_guests,
             keep_entry=request.keep_entry,
+            disks=request.disks,
         )
         return run_checks(facts), facts
 
@@ -145,6 +151,7 @@ class RebuildStarter:
             keep_entry=request.keep_entry,
             test_minutes=request.test_minutes,
             trust_first_machine=request.trust_first_machine,
+            system_disks=facts.disk_selection,
             overridden=report.blockers,
             safeguards=_safeguards(facts, report.blockers, forced=request.force is not None),
         )
@@ -199,6 +206,8 @@ class Rebuild:
         rejoins.forget(change.db, host.id)
         _expect_machine(change, host, operation, options)
         self.keys.create(change, operation)
+        if options.system_disks is not None:
+            disk_selections.put(change.db, operation.id, options.system_disks)
         if not self.config.proxmox.installer_url:
             _choose_image(change, host, operation, self.profiles.server_types.product_of(host))
         if options.member is None:

@@ -16,6 +16,7 @@ from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.migration import NO_GUESTS, Migrations
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import Host, HostId
+from provd.domain.installation.boot_mode import BootMode
 from provd.domain.machines.power import PowerDriver, PowerFailed
 from provd.domain.text.secrets import Secret
 from provd.installer.plan import plan_or_reason
@@ -26,6 +27,7 @@ from provd.profile.apply import HostProfiles
 from provd.store import hosts, images, operations
 from provd.store.cluster import departures
 from provd.store.database import Db, Store, now
+from provd.store.images import Image
 from provd.store.machines import hardware
 
 ASK_SECONDS = 19.0
@@ -62,6 +64,7 @@ class Preflight:
         access: ClusterAccess,
         protection: Protection,
         power: PowerControl,
+        boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
     ) -> None:
         self._config = config
         self._store = store
@@ -72,6 +75,7 @@ class Preflight:
         self._access = access
         self._protection = protection
         self._power = power
+        self._boot_mode = boot_mode
 
     async def collect(
         self,
@@ -82,10 +86,11 @@ class Preflight:
         restart_guests: bool = False,
         keep_entry: bool = False,
         new_cluster: str = "",
+        disks: tuple[str, ...] = (),
     ) -> Facts:
         """The facts for `run_checks`. `drain` None: as configured. Raises `NotFound`.
 
-        `new_cluster` is the name of a cluster that is not planned yet.
+        `new_cluster` is the name of a cluster that is not planned yet. `disks` replace the configured ones.
         """
         host = self._store.read(lambda db: hosts.get(db, host_id))
         changing = self._store.read(departures.changing)
@@ -96,7 +101,7 @@ class Preflight:
             still_member = cluster is not None and cluster.node(host.hostname) is not None
             survey = None
         # Read the database last, so that none of its facts is older than the cluster's response.
-        facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain))
+        facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain, disks))
         member = facts.member
         machine = await self._machine_of(member.name) if member is not None and member.online else None
         planned = self._access.created
@@ -123,8 +128,11 @@ class Preflight:
         survey: Survey | str | None,
         password: Secret | None,
         drain: bool | None,
+        disks: tuple[str, ...],
     ) -> Facts:
         host = hosts.get(db, host_id)
+        if disks:
+            host = evolve(host, options=evolve(host.options, disks=disks))
         server_type = self._server_types.of(host)
         product = self._server_types.product_of(host)
         image = images.default(db, product)
@@ -142,6 +150,7 @@ class Preflight:
             plan=plan_or_reason(self._config, server_type, host),
             profile=HostProfiles(self._server_types).of(host),
             image=ExternalInstaller(elsewhere) if elsewhere else image.release if image else None,
+            boot_mode=self._boot_mode(image),
             public_url=self._config.server.public_url,
             hardware=told.hardware if told is not None else None,
             others=tuple(_other(one) for one in hosts.everyone(db) if one.id != host_id),

@@ -4,13 +4,16 @@ from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 from types import MappingProxyType
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.config.server_types import ServerType
 from provd.domain.checks import Check, unknown
 from provd.domain.cluster.cluster import Cluster, Guest, Node, Survey
 from provd.domain.cluster.migration import NO_GUESTS, Migrations
+from provd.domain.disks.contents import RUNNING_SYSTEM
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import Host, IPAddress
+from provd.domain.installation.boot_mode import BootMode
 from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.installation.products import Product
 from provd.domain.installation.profile import NO_PROFILE, Profile
@@ -64,6 +67,7 @@ class Facts:
     profile: Profile = NO_PROFILE
     image: str | ExternalInstaller | None
     """The release to be installed, e.g. `9.2-1`. None: there is no image."""
+    boot_mode: BootMode = BootMode.PLAIN
     public_url: str
     """Where the installer sends its report."""
     hardware: Hardware | None
@@ -129,14 +133,25 @@ class Facts:
         """The disks that a running member has now, else those of the last hardware report."""
         if self.contents and self.machine is not None:
             known = {disk.device: disk for disk in self.machine.disks}
-            return tuple(known.get(device) or Disk(device=device) for device in self.contents)
+            return tuple(
+                evolve(
+                    known.get(device) or Disk(device=device),
+                    contents=tuple(held),
+                    system=RUNNING_SYSTEM in held,
+                )
+                for device, held in self.contents.items()
+            )
         return self.hardware.disks if self.hardware is not None else None
+
+    @property
+    def disk_selection(self) -> DiskSelection:
+        names = self.plan.disks if isinstance(self.plan, InstallPlan) else ()
+        return DiskSelection.shown(names, self.disks, expects_list=self.boot_mode is not BootMode.PLAIN)
 
     @property
     def erased(self) -> tuple[str, ...]:
         """The devices that a rebuild would erase, as far as they are known."""
-        names = self.plan.disks if isinstance(self.plan, InstallPlan) else ()
-        return tuple(disk.device for disk in self.disks or () if any(map(disk.is_called, names)))
+        return tuple(disk.device for disk in self.disk_selection.chosen)
 
     @property
     def others_away(self) -> frozenset[str]:

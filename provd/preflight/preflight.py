@@ -8,14 +8,14 @@ from attrs import frozen
 from provd.domain.checks import Check, Result, most_urgent_first
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId
-from provd.preflight.checks import ceph, cluster, identity, installation, quorum, workload
+from provd.preflight.checks import ceph, cluster, disks, identity, installation, quorum, workload
 from provd.preflight.facts import Facts
 
 CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     installation.free,
     installation.protection,
     # Is it the right machine, and what is lost?
-    installation.disks,
+    disks.disks,
     identity.name,
     workload.guests,
     workload.own_guest,

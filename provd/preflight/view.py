@@ -5,6 +5,7 @@ from datetime import datetime
 from typing import Annotated, TypedDict
 
 from provd.domain.checks import Check, CheckView, Result, check_view
+from provd.domain.disks.recognition import stable_name
 from provd.domain.hosts import HostId
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport
@@ -26,9 +27,11 @@ class PreflightView(TypedDict):
     overridable: bool
     """All blocked checks can be overridden."""
     erases: Sequence[str]
-    """The disks that a rebuild erases."""
+    """The disks that a rebuild erases, as the configuration names them."""
     disks: Sequence[str]
     """The same disks with model and size, if known."""
+    serials: Sequence[str]
+    """The same disks by serial number, for `disks` of the request. Empty: not all are known."""
     drain: bool
     can_drain: bool
     restart_guests: bool
@@ -37,6 +40,8 @@ class PreflightView(TypedDict):
 
 def report_view(report: PreflightReport, facts: Facts) -> PreflightView:
     erases = [] if isinstance(facts.plan, str) else list(facts.plan.disks)
+    selection = facts.disk_selection
+    serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]
     return {
         "host_id": report.host_id,
         "hostname": report.hostname,
@@ -45,9 +50,8 @@ def report_view(report: PreflightReport, facts: Facts) -> PreflightView:
         "message": report.message,
         "overridable": report.overridable,
         "erases": erases,
-        "disks": [
-            facts.hardware.describe_disk(name) if facts.hardware is not None else name for name in erases
-        ],
+        "disks": [disk.detailed for disk in selection.chosen] or erases,
+        "serials": serials if all(serials) else [],
         "drain": facts.drain,
         "can_drain": facts.credentials.ssh_key and facts.member is not None,
         "restart_guests": facts.restart_guests,

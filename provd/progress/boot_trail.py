@@ -29,6 +29,7 @@ from provd.store import hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import now
 from provd.store.host_changes import MESSAGE_LIMIT, Fleet
+from provd.store.machines import disk_selections
 from provd.system.rate_limit import RateLimit
 
 log = logging.getLogger("provd.trail")
@@ -325,13 +326,14 @@ class BootTrail:
     # --- logging ---
 
     async def _report_missing(self, mac: Mac) -> None:
-        """Log a missing step, unless the installer is no longer offered or a download is in progress."""
+        """Log a missing step, unless the installer is withdrawn, or the machine downloads or waits."""
         machine = self._machines[mac]
         watch, machine.watch = machine.watch, None
         host = self._host_of(mac)
         if watch is None or host is None or not self._is_offered_installer(host):
             return
-        if self._downloading(host.id):
+        waits = self._fleet.store.read(lambda db: disk_selections.is_asking(db, host.id))
+        if waits or self._downloading(host.id):
             machine.watch = evolve(watch, due=trio.current_time() + watch.expectation.seconds, since=now())
             return
         message = watch.expectation.missing(self._setting(host))

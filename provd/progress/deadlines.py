@@ -10,6 +10,7 @@ from attrs import define, field
 
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
+from provd.domain.disks.selection import DECISION_SECONDS
 from provd.domain.errors import DeadlinePassed
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import BOOTS, SETTLED, Boots, State
@@ -19,6 +20,7 @@ from provd.progress.timeline import MILESTONES
 from provd.store import operations
 from provd.store.database import now
 from provd.store.host_changes import Fleet
+from provd.store.machines import disk_selections
 
 
 @define(eq=False, kw_only=True)
@@ -77,7 +79,7 @@ class HostDeadlines:
             )
 
     def update(self) -> None:
-        """Apply changed server types to the deadlines that apply now."""
+        """Apply changed server types, or a question about disks, to the deadlines that apply now."""
         for running in self._running:
             self._set(running)
 
@@ -103,6 +105,8 @@ class HostDeadlines:
         if state is State.PXE_BOOTED:
             operation = self._fleet.store.read(lambda db: operations.active_on(db, host.id))
             seconds += operation.test_seconds if operation is not None else 0
+            selection = self._fleet.store.read(lambda db: disk_selections.of_host(db, host.id))
+            seconds += DECISION_SECONDS if selection is not None and selection.asked else 0
         return seconds
 
     def _configured(self, host: Host, state: State) -> float:

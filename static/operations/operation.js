@@ -61,10 +61,12 @@ wireForm("resume-form", async () => {
   await post(`/api/operations/${id}/resume`, {});
   await refresh();
 });
-wireForm("disks-form", async ({ hostname, ...fields }) => {
-  await post(`/api/operations/${id}/disks`, { hostname, disks: selected(fields, "disk-") });
-  await refresh();
-});
+for (const question of ["disks", "system-disks"]) {
+  wireForm(`${question}-form`, async ({ hostname, ...fields }) => {
+    await post(`/api/operations/${id}/${question}`, { hostname, disks: selected(fields, "disk-") });
+    await refresh();
+  });
+}
 wireForm("password-form", async ({ cluster_password: password }) => {
   await post(`/api/operations/${id}/cluster-password`, { cluster_password: password });
   log.pane.focus();

@@ -1,12 +1,11 @@
 """Erasing disks from the page of a host."""
 
-from attrs import evolve
 from playwright.sync_api import Page, expect
 
 from browser.browser_errors import Witness
 from browser.homelab import Homelab
 from browser.pages import open_page
-from deploy.lab.machine.hardware import gpu_node
+from deploy.lab.machine.hardware import gpu_node, in_boot
 
 
 def test_nothing_is_erased_if_no_disk_is_selected(lab: Homelab, page: Page, witness: Witness) -> None:
@@ -35,12 +34,10 @@ def test_a_label_stays_with_its_disk(lab: Homelab, page: Page) -> None:
     operation = lab.call("POST", f"/api/hosts/{host['id']}/wipe", request, expect=202)
     open_page(page, f"/ops/{operation['id']}")
     lab.power_on(machine)
-    nvme, one, two = machine.hardware.disks
+    _, one, two = in_boot(machine.hardware, 1, machine.mac).disks
     form = page.locator("#disks-form")
     expect(form.get_by_label("/dev/sda")).to_have_value(one.serial)
     lab.do(lab.world.power_off, machine)
-    renamed = (nvme, evolve(two, name="sda"), evolve(one, name="sdb"))
-    machine.hardware = evolve(machine.hardware, disks=renamed)
     lab.power_on(machine)
     expect(form.get_by_label("/dev/sda")).to_have_value(two.serial)
     expect(form.get_by_label("/dev/sdb")).to_have_value(one.serial)

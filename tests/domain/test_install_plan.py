@@ -14,7 +14,6 @@ from provd.domain.errors import Invalid
 from provd.domain.hosts import StaticAddress
 from provd.domain.installation.install_plan import (
     check_plan,
-    disk_property,
     parse_country,
     parse_disk,
     parse_domain,
@@ -111,8 +110,8 @@ def test_values_are_normalized(parse: Callable[[str], object], text: str, value:
         (parse_disk, "/dev/nvme0n1p2"),
         (parse_disk, "/dev/sda\n"[:-1] + "\nx"),
         (parse_disk, "/dev/disk/by-id/ata-X_1-part1"),
-        (parse_disk, "/dev/disk/by-id/nvme-Samsung_SSD_980_S6B0"),
-        (parse_disk, "/dev/disk/by-id/scsi-35000c500a1b2c3d4"),
+        (parse_disk, "/dev/disk/by-id/lvm-pv-uuid-hl5Cyv"),
+        (parse_disk, "fastest nvme"),
         (parse_disk, "/dev/disk/by-id/ata-*"),
         (parse_disk, "/dev/disk/by-id/wwn-"),
         (parse_disk, "/dev/disk/by-path/pci-0000:00:17.0-ata-1"),
@@ -186,15 +185,6 @@ def test_an_invalid_hash_is_not_shown(text: str) -> None:
     assert "horse" not in str(caught.value)
 
 
-def test_disk_links_become_udev_properties() -> None:
-    """Each accepted link selects the udev property that it is made of."""
-    prefix = "/dev/disk/by-id/"
-    assert disk_property(f"{prefix}ata-WDC_WD40EFRX-68N_WD-1234") == ("ID_SERIAL", "WDC_WD40EFRX-68N_WD-1234")
-    assert disk_property(f"{prefix}nvme-eui.00253855") == ("ID_WWN", "eui.00253855")
-    assert disk_property(f"{prefix}wwn-0x5000c500") == ("ID_WWN_WITH_EXTENSION", "0x5000c500")
-    assert disk_property("/dev/sda") is None
-
-
 def address(cidr: str, gateway: str) -> StaticAddress:
     return StaticAddress(cidr=ip_interface(cidr), gateway=ip_address(gateway), dns=ip_address("192.0.2.53"))
 
@@ -238,7 +228,6 @@ def test_accepts_valid_plans(filesystem: str, raid: str | None, count: int) -> N
         ({"filesystem": "zfs", "raid": "raidz-2", "disks": disks(3)}, "disks"),
         ({"filesystem": "zfs", "raid": "raid10", "disks": disks(5)}, "disks"),
         ({"filesystem": "zfs", "raid": "raid1", "disks": ("/dev/sda", "/dev/sda")}, "disks"),
-        ({"filesystem": "zfs", "raid": "raid1", "disks": ("/dev/disk/by-id/ata-a", "/dev/sda")}, "disks"),
         ({"domain": ".".join(["a" * 62] * 4)}, "domain"),
         ({"address": address("192.0.2.5/32", "192.0.2.1")}, "address"),
         ({"address": address("192.0.2.0/24", "192.0.2.1")}, "address"),

@@ -1,3 +1,4 @@
+from provd.domain.disks.recognition import is_called
 import json
 from ipaddress import ip_address
 from typing import Any
@@ -163,9 +164,9 @@ def test_reads_the_disks_of_the_report() -> None:
         f"/dev/disk/by-id/ata-{tower.disks[1].udev['ID_SERIAL']}",
         "/dev/disk/by-id/wwn-0x5000c500aabbcc00",
     ):
-        assert [disk.is_called(name) for disk in (nvme, sda, sdb)] == [False, True, False]
+        assert is_called([disk, name) for disk in (nvme, sda, sdb)] == [False, True, False]
     assert (nvme.firmware, sda.firmware) == ("5B2QGXA7", "")
-    assert nvme.is_called(f"/dev/disk/by-id/nvme-{tower.disks[0].udev['ID_WWN']}")
+    assert is_called(nvme, f"/dev/disk/by-id/nvme-{tower.disks[0].udev['ID_WWN']}")
     for nothing in (None, "x", [], {"a": 1}):
         assert parse_install_report(install_report(disks=nothing)).disks == ()
 

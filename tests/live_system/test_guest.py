@@ -27,6 +27,7 @@ from provd.images.iso import PLACEHOLDER, inspect
 from provd.images.iso9660 import Volume
 from provd.images.live_file import live_file, with_relay
 from provd.installer.log import parse_log
+from provd.installer.reports import parse_live_info
 from provd.live_system.settings import settings_archive
 from provd.live_system.system import build_system, find_program
 from timeouts import TIMEOUT
@@ -50,6 +51,7 @@ class Web:
 
     files: dict[str, bytes] = field(factory=dict)
     port: int = 0
+    inspection: str = ""
     reports: list[tuple[str, str, str]] = field(factory=list)
     """Path, authorization and text."""
 
@@ -66,6 +68,8 @@ class Web:
                     body += await receive(stream)
                 self.reports.append((path, headers["authorization"], body.decode()))
             content = self.files.get(path, b"") if method == "GET" else b"noted\n"
+            if path.endswith("/inspection"):
+                self.inspection, content = self.reports.pop()[2], b"install /dev/nvme0n1\n"
             await stream.send_all(b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n" % len(content) + content)
 
 
@@ -159,13 +163,17 @@ async def test_a_machine_that_passes_its_tests(image: Path, tmp_path: Path) -> N
     """It downloads the ISO and starts the installer without a restart. The installer is the first process
     again, and finds nothing of the live system."""
     async with web_server() as web:
-        variables = installation(image, web) | {"task": "test", "seconds": 5, "disks": "/dev/nvme0n1"}
+        variables = installation(image, web) | {"task": "test", "seconds": 5}
         console = await run(image, tmp_path, web, variables, *nvme(tmp_path))
     print(console)
     assert "installer: /init is process 1" in console
     assert f"installer: ISO {sha256(web.files['/proxmox.iso']).hexdigest()}" in console
     assert "installer: files bin dev init proxmox.iso root" in console
     assert {(path, secret) for path, secret, _ in web.reports} == {("/report/progress", "bearer secret")}
+    info = parse_live_info(web.inspection.encode())
+    assert [(one.serial, one.size, one.disk.blank) for one in info.disks] == [("PROVD-DISK", 64 << 20, True)]
+    assert [str(link.mac) for link in info.connected] == [MAC]
+    assert 400 < info.memory_mib < 512
     texts = [text for _, _, text in web.reports]
     assert texts[0] == "testing the disk /dev/nvme0n1"
     assert texts[1].startswith("testing ")
@@ -175,7 +183,7 @@ async def test_a_machine_that_passes_its_tests(image: Path, tmp_path: Path) -> N
 async def test_a_disk_that_is_failing(image: Path, tmp_path: Path) -> None:
     """Its health information says so. The installer does not start."""
     async with web_server() as web:
-        variables = installation(image, web) | {"task": "test", "seconds": 5, "disks": "/dev/nvme0n1"}
+        variables = installation(image, web) | {"task": "test", "seconds": 5}
         console = await run(image, tmp_path, web, variables, *nvme(tmp_path, "smart_critical_warning=4"))
     print(console)
     assert "installer:" not in console

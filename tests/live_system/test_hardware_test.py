@@ -12,7 +12,7 @@ pytestmark = test_wipe.pytestmark
 def test_a_machine_without_disks_fails(tmp_path: Path) -> None:
     """A driver is missing, for example. Nothing was tested then."""
     with ExitStack() as stack:
-        provd = Provd("")
+        provd = Provd("install")
         assert Machine(tmp_path, stack).run(provd, "test") == 1
     (report,) = provd.reports
     assert report.startswith("found no disk to test")

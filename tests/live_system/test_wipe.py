@@ -120,7 +120,7 @@ def serving(provd: Provd) -> Iterator[str]:
             assert self.headers["Authorization"] == "Bearer secret"
             body = self.rfile.read(int(self.headers["Content-Length"])).decode()
             status, answer = 200, provd.orders
-            if self.path == "/disks":
+            if self.path in ("/disks", "/inspection"):
                 provd.machine = json.loads(body)
                 provd.before_orders()
             else:

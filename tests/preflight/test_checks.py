@@ -28,6 +28,7 @@ from provd.domain.cluster.cluster import (
 )
 from provd.domain.cluster.migration import Migration, Migrations
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, StaticAddress
+from provd.domain.installation.boot_mode import BootMode
 from provd.domain.installation.network import Interface, Special
 from provd.domain.installation.profile import Profile
 from provd.domain.lifecycle import State
@@ -175,10 +176,24 @@ OK, WARNING, UNKNOWN, BLOCKED = Result.OK, Result.WARNING, Result.UNKNOWN, Resul
 FINAL = "final"
 """Blocked, and cannot be forced."""
 
-ON_TWO_DISKS = evolve(GOOD, contents={"/dev/nvme0n1": [RUNNING_SYSTEM], "/dev/sda": ["ZFS pool tank"]})
+ON_TWO_DISKS = evolve(
+    GOOD,
+    boot_mode=BootMode.LIVE,
+    machine=evolve(GOOD.machine, disks=HARDWARE.disks),
+    contents={"/dev/nvme0n1": [RUNNING_SYSTEM], "/dev/sda": ["ZFS pool tank"]},
+)
 
 
 CONTENTS: Mapping[str, Sequence[str]] = {"/dev/nvme0n1": [RUNNING_SYSTEM], "/dev/sda": []}
+
+
+def with_nvme(*contents, names=("/dev/nvme0n1",)):
+    """A running member with one NVMe drive for each of `contents`."""
+    disks = tuple(Disk(device=f"/dev/nvme{n}n1", serial=f"S6B{n}") for n in range(len(contents)))
+    held = {disk.device: [content] for disk, content in zip(disks, contents, strict=True)}
+    return evolve(
+        GOOD, machine=evolve(GOOD.machine, disks=disks), contents=held, plan=evolve(PLAN, disks=names)
+    )
 
 
 def with_osd_on(device: str) -> Facts:
@@ -225,6 +240,19 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
         evolve(GOOD, hardware=evolve(HARDWARE, disks=(HARDWARE.disks or ()) * 2)),
         BLOCKED,
         "/dev/nvme0n1",
+    ),
+    ("disks", evolve(GOOD, hardware=None), WARNING, "any disk may get this name"),
+    ("disks", evolve(GOOD, hardware=None, boot_mode=BootMode.LIVE), WARNING, "provd inspects"),
+    ("disks", evolve(GOOD, hardware=None, plan=evolve(PLAN, disks=("smallest ssd",))), FINAL, "smallest"),
+    ("disks", evolve(GOOD, plan=evolve(PLAN, disks=("/dev/sda",))), FINAL, "cannot select exactly"),
+    ("disks", with_nvme("ext4", RUNNING_SYSTEM), WARNING, "S6B1): the running system will be erased"),
+    ("disks", with_nvme(RUNNING_SYSTEM, "volume group pve"), WARNING, "renames the volume group pve"),
+    ("disks", with_nvme(RUNNING_SYSTEM, RUNNING_SYSTEM), WARNING, "old system stays on /dev/nvme1n1"),
+    (
+        "disks",
+        with_nvme(RUNNING_SYSTEM, "ext4", "xfs", names=("/dev/nvme0n1", "/dev/nvme1n1")),
+        BLOCKED,
+        "by chance",
     ),
     ("disks", ON_TWO_DISKS, OK, "/dev/sda: ZFS pool tank will be kept"),
     ("disks", evolve(ON_TWO_DISKS, plan=evolve(PLAN, disks=("/dev/sda",))), BLOCKED, "/dev/nvme0n1"),

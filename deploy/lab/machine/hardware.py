@@ -1,8 +1,9 @@
 """The hardware of simulated machines, as the installer sees it through udev and DMI."""
 
 from collections.abc import Mapping
+from random import Random
 
-from attrs import evolve, field, frozen
+from attrs import Factory, evolve, field, frozen
 
 HOSTILE = 'O\'Brien "<b>&amp;</b>"\r\n<script>alert(1)</script> ${net0/mac} \x1b[31m'
 """A string that breaks careless code for logs, pages, shell commands or HTTP headers."""
@@ -18,6 +19,12 @@ class Disk:
     model: str
     wwn: str | None = None
     usb: bool = False
+    slot: str = field(default=Factory(lambda disk: disk.name, takes_self=True))
+    """What the lab and its tests call it, whatever name it has in a boot."""
+
+    @property
+    def rotational(self) -> bool:
+        return not self.name.startswith("nvme") and "SSD" not in self.model
 
     @property
     def device(self) -> str:
@@ -26,18 +33,20 @@ class Disk:
     @property
     def udev(self) -> dict[str, str]:
         """The properties for disk filters."""
-        properties = {
-            "DEVNAME": self.device,
-            "DEVTYPE": "disk",
-            "ID_MODEL": self.model.replace(" ", "_"),
-            "ID_SERIAL": f"{self.model.replace(' ', '_')}_{self.serial}",
-            "ID_SERIAL_SHORT": self.serial,
-            "SUBSYSTEM": "block",
-        }
-        if not self.name.startswith("nvme"):  # NVMe devices have neither
-            properties |= {"ID_BUS": "ata", "ID_TYPE": "disk"}
+        nvme, model = self.name.startswith("nvme"), self.model.replace(" ", "_")
+        bus = "nvme" if nvme else "usb" if self.usb else "ata"
+        properties = {"DEVNAME": self.device, "DEVTYPE": "disk", "ID_MODEL": model, "SUBSYSTEM": "block"}
+        links = set()
+        if self.serial:
+            whole = f"{model}_{self.serial}" + {"nvme": "_1", "usb": "-0:0"}.get(bus, "")
+            properties |= {"ID_SERIAL": whole, "ID_SERIAL_SHORT": self.serial}
+            links |= {f"{bus}-{whole}", f"{bus}-{whole.removesuffix('_1')}"}
+        if not nvme:  # NVMe devices have neither
+            properties |= {"ID_BUS": bus, "ID_TYPE": "disk"}
         if self.wwn is not None:
-            properties["ID_WWN"] = self.wwn
+            properties |= dict.fromkeys(["ID_WWN"] if nvme else ["ID_WWN", "ID_WWN_WITH_EXTENSION"], self.wwn)
+            links.add(f"{'nvme' if nvme else 'wwn'}-{self.wwn}")
+        properties["DEVLINKS"] = " ".join(f"/dev/disk/by-id/{link}" for link in sorted(links))
         return properties
 
 
@@ -150,6 +159,17 @@ def gpu_node(mac: str, ip: str) -> Hardware:
         threads=32,
         memory=128 << 30,
     )
+
+
+def in_boot(hardware: Hardware, boot: int, seed: str) -> Hardware:
+    """Linux names disks in the order in which they answer. Here, that changes with each boot."""
+    names = {}
+    for driver in {disk.name[:2] for disk in hardware.disks}:
+        slots = [disk.name for disk in hardware.disks if disk.name.startswith(driver)]
+        order = Random(f"{seed} {driver}").sample(slots, len(slots))
+        names |= {slot: order[(place + boot) % len(slots)] for place, slot in enumerate(slots)}
+    disks = (evolve(disk, name=names[disk.name], slot=disk.name) for disk in hardware.disks)
+    return evolve(hardware, disks=tuple(sorted(disks, key=lambda disk: disk.name)))
 
 
 def lease_of(ip: str) -> Lease:

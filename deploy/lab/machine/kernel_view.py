@@ -36,7 +36,9 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
                 (network / "vmbr0/brif" / name).mkdir(parents=True)
     for disk in hardware.disks:
         write_file(root / f"sys/class/block/{disk.name}/size", f"{disk.size // 512}\n")
+        write_file(root / f"sys/class/block/{disk.name}/queue/rotational", f"{disk.rotational:d}\n")
         (root / f"sys/class/block/{disk.name}/device").mkdir()
+        write_file(root / f"run/slots/{disk.name}", f"{disk.slot}\n")
         write_file(
             root / f"run/udev/{disk.name}", "".join(f"{key}={text}\n" for key, text in disk.udev.items())
         )

@@ -45,12 +45,13 @@ class LiveSystem:
     faults: Faults
     say: Callable[[str], None]
     erase: Callable[[Disk], None]
+    signatures: Callable[[Disk], list[str]]
     moment: Callable[[float], Awaitable[None]]
     """Waits for a visible step with this weight."""
 
     async def run_wipe(self) -> None:
         """Ask what to erase, and erase it. Raises `Refused`."""
-        names = await self._ask_disks()
+        names = await self._ask_disks("disks", "erase")
         states = dict.fromkeys(names, "waiting 0")
         for disk in self.hardware.disks:
             if disk.name not in names:
@@ -63,16 +64,20 @@ class LiveSystem:
             while self.faults.disk_stalls:
                 await trio.sleep(_PAUSE)
                 await self._report(states)
-            if disk.name == self.faults.broken_disk:
+            if disk.slot == self.faults.broken_disk:
                 states[disk.name] = "failed 100 overwrite: 3 write errors"
             else:
                 self.erase(disk)
                 states[disk.name] = "erased 100 overwrite"
             await self._report(states)
 
-    async def run_test(self) -> bool:
+    async def inspect(self) -> Sequence[str]:
+        """Returns the devices that the installer will erase, once provd knows them. Raises `Refused`."""
+        return await self._ask_disks("inspection", "install")
+
+    async def run_test(self, disks: Sequence[str]) -> bool:
         """Test disks and memory. Returns whether the machine can be installed. Raises `Refused`."""
-        for disk in self.settings["disks"].split():
+        for disk in disks:
             await self._post("progress", f"testing the disk {disk}")
             await self.moment(2)
         minutes = int(self.settings["seconds"]) // 60
@@ -97,27 +102,34 @@ class LiveSystem:
         await self._post("gave-up", "the live system cannot download the installer")
         return None
 
-    async def _ask_disks(self) -> Sequence[str]:
+    async def _ask_disks(self, kind: str, verb: str) -> Sequence[str]:
         known = system_information(self.hardware, self.release)
         body = {
             "boot": str(uuid4()),
             "dmi": known["dmi"],
-            "network_interfaces": known["network_interfaces"],
+            "network_interfaces": [
+                {"link": f"eth{number}", "mac": nic.mac, "carrier": nic.wired}
+                for number, nic in enumerate(self.hardware.nics)
+            ],
+            "memory_mib": self.hardware.memory >> 20,
             "disks": [
                 {
                     "device": disk.device,
                     "model": disk.model,
                     "serial": disk.serial,
-                    "wwid": disk.wwn or "",
+                    "wwid": (disk.wwn or "").replace("0x", "naa."),
                     "size": disk.size,
                     "usb": disk.usb,
+                    "vendor": "ATA" if disk.udev.get("ID_BUS") == "ata" else "",
+                    "rotational": disk.rotational,
+                    "signatures": self.signatures(disk),
                 }
                 for disk in self.hardware.disks
             ],
         }
         while True:
-            order = await self._post("disks", json.dumps(body))
-            if order.startswith("erase"):
+            order = await self._post(kind, json.dumps(body))
+            if order.startswith(verb):
                 return order.split()[1:]
             await trio.sleep(_PAUSE)
 

@@ -26,7 +26,7 @@ from deploy.lab.machine.answer_rules import InstallOrder
 from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.firmware import network_boot
-from deploy.lab.machine.hardware import Disk, Hardware, Nic, hostile, nuc
+from deploy.lab.machine.hardware import Disk, Hardware, Nic, hostile, in_boot, nuc
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.installer import Installer, find_iso, find_token, leaked_arguments
 from deploy.lab.machine.ipxe import Boots, Image
@@ -197,25 +197,39 @@ class Machine:
             faults=self.faults,
             say=self._say,
             erase=self._erase,
+            signatures=self._signatures,
             moment=self._moment,
         )
         try:
             if settings["task"] == "wipe":
                 await system.run_wipe()
-            elif settings["task"] == "install" or await system.run_test():
+                return None
+            disks = await system.inspect()
+            if settings["task"] == "install" or await system.run_test(disks):
                 return await system.download_iso()
         except Refused:
             self._say("provd refused this machine")
         return None
 
+    def _holds_system(self, disk: Disk) -> bool:
+        return self.has_system and disk.slot in json.loads(self._bootable.read_text())["disks"]
+
+    def _signatures(self, disk: Disk) -> list[str]:
+        """What blkid finds on it. `data_disks` writes the files."""
+        if self._holds_system(disk):
+            return ["partitions", "vfat", "LVM2_member pve"]
+        data = self.directory / "disks" / disk.slot
+        if not data.exists():
+            return []
+        return [f"{(data / 'kind').read_text().replace('osd', 'LVM2_member')} {(data / 'name').read_text()}"]
+
     def _erase(self, disk: Disk) -> None:
-        """The system is on the first disk."""
-        if disk == self._hardware().disks[0]:
+        if self._holds_system(disk):
             self._remove_system()
-        counter = self.directory / "disks" / f"{disk.name}.wipes"
+        counter = self.directory / "disks" / f"{disk.slot}.wipes"
         counter.parent.mkdir(exist_ok=True)
-        counter.write_text(str(self.wipes(disk.name) + 1))
-        shutil.rmtree(self.directory / "disks" / disk.name, ignore_errors=True)
+        counter.write_text(str(self.wipes(disk.slot) + 1))
+        shutil.rmtree(self.directory / "disks" / disk.slot, ignore_errors=True)
 
     def _remove_system(self) -> None:
         self._bootable.unlink(missing_ok=True)
@@ -228,7 +242,9 @@ class Machine:
         hardware, faults = self._hardware(), self.faults
         if faults.memory_fails and self.has_system:
             faults.memory_fails = False
-            self.hardware = hardware = evolve(hardware, memory=hardware.memory // 2)
+            assert self.hardware is not None
+            self.hardware = evolve(self.hardware, memory=hardware.memory // 2)
+            hardware = self._hardware()
         self._enter(Phase.INSTALLER, "boots the Proxmox installer")
         await self._moment(2)
         find_iso(boots)
@@ -295,7 +311,7 @@ class Machine:
             "ip": self._address(order),
             "pins": dict(order.network.pins),
             "bridged": order.network.nic.mac,
-            "disks": [disk.name for disk in order.disks],
+            "disks": [disk.slot for disk in order.disks],
         }
         self._bootable.write_text(json.dumps(boot))
 
@@ -379,7 +395,8 @@ class Machine:
 
     def _hardware(self) -> Hardware:
         assert self.hardware is not None
-        return hostile(self.hardware) if self.faults.hostile_strings else self.hardware
+        named = in_boot(self.hardware, self.boots, self.mac)
+        return hostile(named) if self.faults.hostile_strings else named
 
     def _enter(self, phase: Phase, line: str) -> None:
         self.phase = phase

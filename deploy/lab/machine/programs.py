@@ -87,14 +87,15 @@ case "$*" in "list "*) for pool; do :; done; echo "/$pool";; esac
 """
 _VGS = """\
 cd "$PROVD_ROOT/../disks" 2>/dev/null && for disk in $(grep -lsv zfs_member */kind | cut -d / -f 1); do
-    case "${0##*/}" in pvs) printf '  /dev/%s' "$disk";; esac
+    case "${0##*/}" in pvs) printf '  /dev/%s' "$(cd "$PROVD_ROOT/run/slots" && grep -lx "$disk" *)";; esac
     echo "  $(cat "$disk/name")"
 done
 """
 _LSBLK = """\
 for last; do :; done
-disk="$PROVD_ROOT/../disks/${last#/dev/}"
-if grep -qs "\\"${last#/dev/}\\"" "$PROVD_ROOT/../system.json"; then
+slot="$(cat "$PROVD_ROOT/run/slots/${last#/dev/}")"
+disk="$PROVD_ROOT/../disks/$slot"
+if grep -qs "\\"$slot\\"" "$PROVD_ROOT/../system.json"; then
     echo 'NAME="pve-root" FSTYPE="ext4" LABEL="" MOUNTPOINT="/"'
 fi
 [ -e "$disk/kind" ] || exit 0

@@ -4,22 +4,17 @@ import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.cluster.ssh.shell import shell
+from provd.domain.disks.contents import CEPH as CEPH
+from provd.domain.disks.contents import KINDS, content
+from provd.domain.disks.contents import RUNNING_SYSTEM as RUNNING_SYSTEM
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
 from provd.domain.machines.hardware import Disk, Link, hardware_name
 from provd.domain.machines.identity import Identity, real_serials, real_uuid
 
-RUNNING_SYSTEM = "the running system"
-CEPH = "a Ceph OSD"
-KINDS = {
-    "zfs_member": "ZFS pool",
-    "linux_raid_member": "RAID",
-    "crypto_LUKS": "encrypted data",
-    "ceph_bluestore": CEPH,
-}
 OWN_DIRECTORIES = ("/boot", "/boot/efi", "[SWAP]")
 EFI_PARTITION = ("vfat", "", "")
 """Not mounted on systems with ZFS."""
@@ -46,6 +41,8 @@ for device in "$r"/sys/class/block/[!fs]*/device "$r"/sys/class/block/sd*/device
     [ -e "$device" ] || continue
     disk="${device%/device}"
     echo
+    echo "SECTORS=$(cat "$disk/size")"
+    echo "ROTATIONAL=$(cat "$disk/queue/rotational")"
     udevadm info --query=property --name="/dev/${disk##*/}"
     echo "CONTENT=$(lsblk --pairs --output NAME,FSTYPE,LABEL,MOUNTPOINT "/dev/${disk##*/}" | tr '\\n' ' ')"
 done
@@ -74,13 +71,13 @@ def parse_description(output: str) -> Machine:
         for paragraph in output.split("\n\n")
     )
     serials = (firmware.get(f"{part}_serial", "") for part in ("product", "board", "chassis"))
-    disks = map(Disk.of_udev, devices)
+    disks = (_disk(device) for device in devices if "CONTENT" in device)
     identity = Identity(
         uuid=real_uuid(firmware.get("product_uuid", "")) or "",
         serials=real_serials(map(hardware_name, serials)),
         product=hardware_name(firmware.get("product_name", "")),
         links=tuple(_links(devices)),
-        disks=tuple(disk for disk in disks if disk.serial),
+        disks=tuple(disk for disk in disks if disk.device),
     )
     groups = firmware.get("VOLUME_GROUPS", "").split()
     names = dict(zip(groups[::2], groups[1::2], strict=False))
@@ -96,6 +93,12 @@ def parse_description(output: str) -> Machine:
     return Machine(identity, contents, int(firmware.get("BACKUPS") or 0) if erased else 0)
 
 
+def _disk(device: Mapping[str, str]) -> Disk:
+    sectors = device.get("SECTORS", "")
+    size = int(sectors) * 512 if re.fullmatch("[0-9]{1,15}", sectors) else 0
+    return evolve(Disk.of_udev(device), size=size, rotational=device.get("ROTATIONAL") != "0")
+
+
 def _contents(text: str, groups: Mapping[str, str], root_pool: str) -> Sequence[str]:
     """What is on a disk, from the output of lsblk(8)."""
     found = map(hardware_name, _file_systems(text, groups, root_pool))
@@ -108,10 +111,9 @@ def _file_systems(text: str, groups: Mapping[str, str], root_pool: str) -> Itera
         if mounted == "/" or (kind == "zfs_member" and label == root_pool):
             yield RUNNING_SYSTEM
         elif kind == "LVM2_member":
-            group = groups.get(f"/dev/{name}", "")
-            yield CEPH if group.startswith("ceph-") else f"volume group {group}".rstrip()
+            yield content(kind, groups.get(f"/dev/{name}", ""))
         elif kind in KINDS:
-            yield f"{KINDS[kind]} {label}".rstrip()
+            yield content(kind, label)
         elif mounted not in OWN_DIRECTORIES and (kind, label, mounted) != EFI_PARTITION:
             yield f"{kind} on {mounted}" if mounted else f"{kind} {label}".rstrip()
 

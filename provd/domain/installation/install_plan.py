@@ -13,6 +13,8 @@ from collections.abc import Mapping
 
 from attrs import frozen
 
+from provd.domain.disks.names import Form, form_of
+from provd.domain.disks.names import parse_disk as parse_disk
 from provd.domain.errors import Invalid
 from provd.domain.hosts import StaticAddress
 from provd.domain.installation.products import Product
@@ -50,21 +52,6 @@ RAIDS: Mapping[str, Mapping[str, int]] = {
 }
 """The minimum number of disks for each RAID level. File systems without levels use exactly one disk."""
 
-DISK_PROPERTIES: tuple[tuple[str, str, str], ...] = (
-    ("ata-", "", "ID_SERIAL"),
-    ("nvme-eui.", "eui.", "ID_WWN"),
-    ("wwn-", "", "ID_WWN_WITH_EXTENSION"),
-)
-"""Links in /dev/disk/by-id that correspond to exactly one udev property (60-persistent-storage.rules):
-their prefix, the part of it that belongs to the value, and the property. Others, like `scsi-` and
-`nvme-MODEL_SERIAL`, are ambiguous."""
-
-_BY_ID = "/dev/disk/by-id/"
-_DISK = re.compile(r"/dev/((sd|hd|vd|xvd)[a-z]{1,3}|nvme[0-9]{1,3}n[0-9]{1,3}|mmcblk[0-9]{1,3})")
-_PARTITION = re.compile(
-    r"((sd|hd|vd|xvd)[a-z]+[0-9]+|(nvme[0-9]+n|mmcblk)[0-9]+p[0-9]+|by-id/.*-part[0-9]+)$"
-)
-_ID_NAME = re.compile(r"[A-Za-z0-9#+.:=@_-]{1,200}")
 _DOMAIN_LABEL = re.compile(r"[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?")
 _NIC_NAME = re.compile(r"[A-Za-z][A-Za-z0-9_]{1,14}")
 # The expression for <input type=email> in the HTML standard, which the installer uses too.
@@ -181,38 +168,6 @@ def parse_raid(text: str) -> str:
     return level
 
 
-def parse_disk(text: str) -> str:
-    """A whole disk that the installer can identify exactly: /dev/nvme0n1 or a link in /dev/disk/by-id.
-
-    Returns the full path, because the installer only compares the end of paths: `da` would match /dev/sda.
-    """
-    path = text.strip()
-    if _PARTITION.search(path):
-        raise Invalid(f"{path[:80]!r} is a partition: the installer takes whole disks", "disk")
-    if path.startswith(_BY_ID):
-        if disk_property(path) is None:
-            kinds = ", ".join(f"{start}…" for start, _, _ in DISK_PROPERTIES)
-            raise Invalid(
-                f"the installer cannot identify {path[:80]!r} exactly: use a link that begins with {kinds}"
-                " or the plain name, like /dev/nvme0n1",
-                "disk",
-            )
-    elif _DISK.fullmatch(path) is None:
-        raise Invalid(
-            f"{text[:80]!r} is not a disk: write the whole path, like /dev/nvme0n1 or /dev/sda", "disk"
-        )
-    return path
-
-
-def disk_property(disk: str) -> tuple[str, str] | None:
-    """The udev property and value that identify the same disk as a link in /dev/disk/by-id."""
-    if disk.startswith(_BY_ID) and _ID_NAME.fullmatch(name := disk.removeprefix(_BY_ID)):
-        for start, kept, key in DISK_PROPERTIES:
-            if name.startswith(start) and (rest := name.removeprefix(start)):
-                return key, kept + rest
-    return None
-
-
 def parse_nic_name(text: str) -> str:
     """The name of a network link that the installer can pin: 2 to 15 characters."""
     name = text.strip()
@@ -260,16 +215,10 @@ def _check_disks(plan: InstallPlan) -> None:
         raise Invalid(f"{plan.filesystem[:40]!r} is not a file system", "filesystem")
     if not plan.disks:
         raise Invalid("no disk is selected", "disks")
-    disk, times = Counter(plan.disks).most_common(1)[0]
-    if times > 1:
-        raise Invalid(f"{disk} is named {times} times", "disks")
+    for disk, times in Counter(plan.disks).items():
+        if times > 1 and form_of(disk) is not Form.RULE:
+            raise Invalid(f"{disk} is named {times} times", "disks")
     count = len(plan.disks)
-    if count > 1 and any(disk_property(disk) for disk in plan.disks):
-        raise Invalid(
-            "links in /dev/disk/by-id work for a single disk only: select several disks by names like "
-            "/dev/sda",
-            "disks",
-        )
     if not levels:
         if plan.raid is not None:
             raise Invalid(f"{plan.filesystem} has no RAID levels: use zfs or btrfs for {plan.raid}", "raid")

@@ -2,7 +2,7 @@
 
 NICs come with the request for the answer file, disks and processor with the report of a finished
 installation, memory and firmware from the new system. Installers up to 9.2 report no disks before they erase
-them, and never their size. All values are untrusted text, used for warnings only.
+them, and never their size. All values are untrusted text.
 """
 
 import re
@@ -12,8 +12,9 @@ from typing import TypeVar
 
 from attrs import frozen
 
+from provd.domain.disks.names import BY_ID, family
 from provd.domain.hosts import Mac
-from provd.domain.installation.install_plan import disk_property
+from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
 
 MAX_NAME = 128
@@ -62,12 +63,27 @@ class Disk:
     wwn_id: str = ""
     """udev's ID_WWN_WITH_EXTENSION, which is part of links like wwn-…."""
     firmware: str = ""
+    other_serial: str = ""
+    """SCSI and USB disks have a second one."""
+    links: tuple[str, ...] = ()
+    """In /dev/disk/by-id."""
+    as_in_udev: bool = True
+    """False: udev may have another serial number for it, or another spelling."""
+    size: int = 0
+    """In bytes. 0: unknown, and so is `rotational`."""
+    rotational: bool = False
+    usb: bool = False
+    system: bool = False
+    """The installed system is on it."""
+    contents: tuple[str, ...] | None = None
+    """Like `ZFS pool tank`. None: unknown."""
 
     @classmethod
     def of_udev(cls, properties: Mapping[str, object]) -> "Disk":
         def text(key: str) -> str:
             return hardware_name(properties.get(key))
 
+        links = str(properties.get("DEVLINKS", "")).split()[:32]
         return cls(
             device=text("DEVNAME"),
             model=text("ID_MODEL").replace("_", " ").strip(),
@@ -76,16 +92,20 @@ class Disk:
             wwn=text("ID_WWN"),
             wwn_id=text("ID_WWN_WITH_EXTENSION"),
             firmware=text("ID_REVISION"),
+            other_serial=text("ID_SCSI_SERIAL"),
+            links=tuple(sorted(one_line(link, 2 * MAX_NAME) for link in links if link.startswith(BY_ID))),
+            as_in_udev=text("ID_SERIAL_SHORT") == properties.get("ID_SERIAL_SHORT", ""),
+            usb=text("ID_BUS") == "usb" or "-usb" in text("ID_PATH"),
         )
 
-    def is_called(self, name: str) -> bool:
-        """Whether `name` in a plan, a device or a link in /dev/disk/by-id, is this disk."""
-        named = disk_property(name)
-        if named is None:
-            return name == self.device
-        key, value = named
-        said = {"ID_SERIAL": self.serial_id, "ID_WWN": self.wwn, "ID_WWN_WITH_EXTENSION": self.wwn_id}
-        return said.get(key) == value
+    @property
+    def serial_number(self) -> str:
+        """udev has no short serial number for virtio disks and eMMC."""
+        return self.serial or (self.serial_id if family(self.device) in ("vd", "mmcblk") else "")
+
+    @property
+    def blank(self) -> bool:
+        return self.contents == ()
 
     @property
     def key(self) -> str:
@@ -95,9 +115,15 @@ class Disk:
     @property
     def described(self) -> str:
         """`/dev/sda (WDC WD40EFRX, serial WX1)`"""
-        about = [self.model, f"serial {self.serial}" if self.serial else ""]
+        about = [self.model, f"serial {self.serial_number}" if self.serial_number else ""]
         inside = ", ".join(word for word in about if word)
         return f"{self.device} ({inside})" if inside else self.device
+
+    @property
+    def detailed(self) -> str:
+        """`/dev/sda (WDC WD40EFRX, serial WX1), 3726 GiB: ZFS pool tank`"""
+        size = f", {wording.size(self.size)}" if self.size else ""
+        return self.described + size + (f": {', '.join(self.contents)}" if self.contents else "")
 
 
 @frozen(kw_only=True)
@@ -118,13 +144,6 @@ class Hardware:
     """Version and date of BIOS or UEFI."""
     secure_boot: bool = False
     """Whether Secure Boot was enabled at the last completed installation."""
-
-    def describe_disk(self, name: str) -> str:
-        """`name` from a plan, with model and serial number if known."""
-        disk = next((disk for disk in self.disks or () if disk.is_called(name)), None)
-        if disk is None:
-            return name
-        return disk.described if disk.device == name else f"{name}, last seen as {disk.described}"
 
     def link_of(self, name: str | None, boot_mac: Mac) -> Link | None:
         """The link with this name; by default the one with the registered MAC."""

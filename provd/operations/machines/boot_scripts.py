@@ -24,6 +24,7 @@ from provd.netboot.ipxe import scripts
 from provd.netboot.ipxe.loaders import IpxeVersion
 from provd.operations.boot_once import ToolStarter
 from provd.operations.machines.active_host import active_host, registered_host
+from provd.operations.machines.disk_reports import DiskReports
 from provd.store.host_changes import Fleet
 from provd.system.rate_limit import RateLimit
 
@@ -49,6 +50,7 @@ class BootScripts:
         tool_starter: ToolStarter,
         installer_access: InstallerAccess,
         heard: Callable[[Contact], None],
+        disks: DiskReports,
     ) -> None:
         self._config = config
         self._server_types = server_types
@@ -56,6 +58,7 @@ class BootScripts:
         self._tool_starter = tool_starter
         self._installer_access = installer_access
         self._heard = heard
+        self._disks = disks
         self._scripts = RateLimit(burst=1, seconds=60)
         """Limits the activity rows, because machines can cause any number of them."""
 
@@ -122,7 +125,9 @@ class BootScripts:
         host = await self._script_fetched(host, address)
         if self._fleet.boots(host) is not Boots.INSTALLER:
             return None
-        operation = active_host(self._fleet, host.id).operation
+        active = active_host(self._fleet, host.id)
+        await self._disks.restarted(active)
+        operation = active.operation
         elsewhere = self._config.proxmox.installer_url
         return _Offer(operation, elsewhere or self._installer_access.base_url(operation), erases=False)
 

@@ -51,12 +51,13 @@ from provd.operations.machines.active_host import (
     authenticated_host,
     registered_host,
 )
+from provd.operations.machines.disk_reports import DiskReports, wrong_disks
 from provd.operations.machines.identity_check import MachineIdentity
 from provd.operations.runner import Operations
 from provd.store import hosts, operations
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
-from provd.store.machines import hardware, identities
+from provd.store.machines import disk_selections, hardware, identities
 from provd.store.operations import ServedAnswer
 from provd.system.keys import Seal
 from provd.system.rate_limit import RateLimit
@@ -85,6 +86,7 @@ class InstallerRequests:
         mac_of: Callable[[str], Mac | None],
         other_sender: Callable[[str, Mac], Mac | None],
         clock_difference: Callable[[], Awaitable[timedelta | None]],
+        disks: DiskReports,
     ) -> None:
         """`mac_of` returns the MAC that uses an address, if known. `clock_difference` asks the cluster."""
         self._config = config
@@ -99,6 +101,7 @@ class InstallerRequests:
         self._refusals = RateLimit(burst=5, seconds=60)
         """Limits the activity rows, because machines can cause any number of them."""
         self.identity = MachineIdentity(fleet, config.server.public_url, other_sender)
+        self.disks = disks
         self._parsers = trio.CapacityLimiter(1)
 
     # --- the installer ---
@@ -157,8 +160,9 @@ class InstallerRequests:
         host, operation = active.host, active.operation
         server = answer_server(self._config)
         api = f"{server.url}/api/hosts/{host.id}"
+        selection = await self.disks.for_answer(active)
         try:
-            plan = make_plan(self._config, self._server_type(host), host)
+            plan = evolve(make_plan(self._config, self._server_type(host), host), disks=selection.names)
             nic = management_mac(plan, machine, host.mac)
             answer = build_answer(
                 plan,
@@ -168,6 +172,7 @@ class InstallerRequests:
                 webhook_token=self._machine_token(operation),
                 first_boot_url=f"{api}/first-boot-script?token={self._script_token(operation).reveal()}",
                 fingerprint=server.fingerprint,
+                disks=selection,
             )
             if wrong := validation_errors(answer, machine.installer):
                 raise CannotInstall(f"the installer would reject the answer file: {'; '.join(wrong)}")
@@ -183,6 +188,9 @@ class InstallerRequests:
             armed = self._may_be_answered(hosts.get(change.db, host.id), State.PXE_BOOTED)
             if not armed or not operations.get(change.db, operation.id).active:
                 raise MachineRefused(f"{host.hostname} is no longer waiting for an answer file")
+            if self.disks.selection(change.db, active).seen != selection.seen:
+                raise MachineRefused(f"the disks of {host.hostname} have just changed")
+            disk_selections.put(change.db, operation.id, selection)
             if doubt is not None:
                 change.note(
                     NewActivity(
@@ -272,6 +280,9 @@ class InstallerRequests:
         active = authenticated_host(self._fleet, host_id, token, self._machine_token)
         report = await self._parse(parse_install_report, body)
         wanted = self._fleet.store.read(lambda db: operations.management_mac(db, active.operation.id))
+        selection = self._fleet.store.read(lambda db: self.disks.selection(db, active))
+        disks = tuple(evolve(disk, contents=None) for disk in selection.installed(report.disks).disks)
+        names_disks = any(disk.system for disk in disks)
 
         def write(change: Change) -> Host:
             before = hosts.get(change.db, host_id).state
@@ -287,19 +298,30 @@ class InstallerRequests:
                     host_id,
                     lambda known: evolve(
                         known,
-                        disks=report.disks,
+                        disks=disks,
                         processor=report.processor,
                         secure_boot=report.secure_boot,
                     ),
                     change.at,
                 )
                 identities.update(change.db, host_id, lambda known: known.after_installation(report.disks))
+                if not names_disks:
+                    change.note(
+                        NewActivity(
+                            event=Event.DISKS_UNVERIFIED,
+                            message="the installer's report does not say which disks it has erased",
+                            level=Level.WARNING,
+                            host_id=host_id,
+                        )
+                    )
             return host
 
         host = await self._fleet.change(write)
         self._report(host, Hop.REPORT, "the installer has finished")
         managed = report.management.mac if report.management is not None else None
-        if managed is not None and wanted is not None and managed != wanted:
+        if names_disks and (error := wrong_disks(selection, report.disks)):
+            await self._runner.fail(active.operation.id, error)
+        elif managed is not None and wanted is not None and managed != wanted:
             await self._runner.fail(
                 active.operation.id,
                 CannotInstall(

@@ -12,7 +12,9 @@ from provd.domain.machines.machine_contacts import Contact, Hop
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.images.installer_access import InstallerAccess
+from provd.installer.reports import parse_udev_info
 from provd.operations.machines.active_host import authenticated_host
+from provd.operations.machines.disk_reports import DiskReports
 from provd.operations.machines.installer_log_reports import INSTALLER_LOG, InstallerLogReports
 from provd.operations.machines.wipe_reports import WipeReports
 from provd.operations.runner import Operations
@@ -24,6 +26,8 @@ LONGEST_REPORT = 400
 
 class Report(StrEnum):
     PROGRESS = "progress"
+    INSPECTION = "inspection"
+    INSTALLER_DISKS = "installer-disks"
     PASSED = "passed"
     GAVE_UP = "gave-up"
     """The next boot starts the installer directly."""
@@ -38,6 +42,7 @@ class LiveReports:
     installer_access: InstallerAccess
     heard: Callable[[Contact], None]
     wipe_reports: WipeReports
+    disks: DiskReports
     log_reports: InstallerLogReports
 
     async def report(self, host_id: HostId, token: Secret, kind: str, body: bytes, address: str = "") -> str:
@@ -54,12 +59,21 @@ class LiveReports:
             return "noted\n"
         if self.fleet.boots(active.host) is not Boots.INSTALLER or kind not in list(Report):
             raise MachineRefused(f"{active.host.hostname} is {active.host.state}")
-        if sender := self.wipe_reports.identity.foreign_sender(active.host, (), address):
+        # The installer uses all network cards, the live system only the one that has booted.
+        udev = parse_udev_info(body) if kind == Report.INSTALLER_DISKS else None
+        if sender := self.wipe_reports.identity.foreign_sender(
+            active.host, udev.nics if udev else (), address
+        ):
             raise MachineRefused(f"{sender} is no network card of {active.host.hostname}")
         if kind == Report.GAVE_UP:
             self.installer_access.stuck_live_systems.add(active.operation.id)
         else:
             self.installer_access.stuck_live_systems.discard(active.operation.id)
+        if kind == Report.INSPECTION:
+            return f"{await self.disks.inspected(active, body)}\n"
+        if udev is not None:
+            await self.disks.listed(active, udev.disks)
+            return "noted\n"
         text = one_line(body.decode(errors="replace"), LONGEST_REPORT)
         self.heard(Contact(mac=active.host.mac, hop=Hop.LIVE_SYSTEM, message=text))
         if kind == Report.FAILED:

@@ -1,10 +1,8 @@
 """Whether the machine can be installed: image, memory, plan, answer file, disks, network card."""
 
-from provd.cluster.status.machine import RUNNING_SYSTEM
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.installation.network import is_virtual
 from provd.domain.installation.products import installer_release
-from provd.domain.machines.hardware import Disk
 from provd.domain.machines.power import WakeOnLan
 from provd.domain.text import wording
 from provd.images.installer_mode import version_of
@@ -114,52 +112,6 @@ def answer(facts: Facts) -> Check | None:
             "Correct the options of the host or its server type.",
         )
     return ok("answer", "The answer file is valid.", for_release)
-
-
-def disks(facts: Facts) -> Check | None:
-    if isinstance(facts.plan, str):
-        return None
-    wanted, known = facts.plan.disks, facts.disks
-    if known is None:
-        return warning(
-            "disks",
-            f"{listed(wanted)} will be erased. The disk is verified before anything is erased.",
-            f"{facts.name} {NEVER_SEEN}",
-        )
-    described = {disk.device: _with_contents(facts, disk) for disk in known}
-    evidence = f"reported disks: {listed(described.values(), 12) or 'none'}"
-    erased = {name: [disk.device for disk in known if disk.is_called(name)] for name in wanted}
-    if missing := [name for name, found in erased.items() if not found]:
-        return blocked(
-            "disks",
-            f"The machine did not report {listed(missing)}"
-            + ("." if facts.contents else " at its last installation."),
-            evidence,
-            "Correct the disks in the host's options or its server type. If the disks were replaced since, "
-            "rebuild it anyway.",
-        )
-    if double := [name for name, found in erased.items() if len(found) > 1]:
-        advice = "Name the disk by its link in /dev/disk/by-id."
-        return blocked("disks", f"{listed(double)} matches more than one disk.", evidence, advice)
-    devices = [device for (device,) in erased.values()]
-    lost = listed([described[device] for device in devices], 12)
-    kept = [device for device in described if device not in devices]
-    system = [device for device, contents in facts.contents.items() if RUNNING_SYSTEM in contents]
-    if system and not set(system) & set(devices):
-        return blocked(
-            "disks",
-            f"The running system is on {listed(system)}, but {lost} would be erased.",
-            evidence,
-            "Correct `boot_disk` in the server type, or the disks in the host's options.",
-        )
-    names = listed([described[device] if facts.contents else device for device in kept], 12)
-    return ok("disks", f"{lost} will be erased" + (f"; {names} will be kept." if kept else "."), evidence)
-
-
-def _with_contents(facts: Facts, disk: Disk) -> str:
-    """`/dev/sda (WDC WD40EFRX, serial WX1): ZFS pool tank`"""
-    contents = facts.contents.get(disk.device)
-    return f"{disk.described}: {listed(contents)}" if contents else disk.described
 
 
 def nic(facts: Facts) -> Check | None:

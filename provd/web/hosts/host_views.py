@@ -14,7 +14,7 @@ from provd.progress.lateness import ON_TIME, Delay, Evidence, judge
 from provd.store import hosts, operations
 from provd.store.cluster import departures
 from provd.store.database import ROWS_KNOWN, Db, now
-from provd.store.machines import wipes
+from provd.store.machines import disk_selections, wipes
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.machine_questions import question_of
 from provd.web.json_views import Attention, HostView, Time, host_view, rfc3339
@@ -79,6 +79,8 @@ def one_host(parts: Parts, host: Host) -> HostView:
 def delay_of(parts: Parts, host: Host, operation: Operation | None) -> Delay:
     allowed = parts.deadlines.seconds_allowed(host, host.state)
     if operation is None or operation.paused or allowed is None or question_of(parts, host) is not None:
+        return ON_TIME
+    if _asks_for_disks(parts, host):
         return ON_TIME
     lock = parts.store.read_cached(departures.lock_holder)
     return judge(
@@ -146,6 +148,10 @@ def _json(view: HostView | None) -> bytes:
     return json.dumps(view, separators=(",", ":")).encode()
 
 
+def _asks_for_disks(parts: Parts, host: Host) -> bool:
+    return host.state is State.PXE_BOOTED and parts.store.read_cached(disk_selections.is_asking, host.id)
+
+
 def attention_of(parts: Parts, host: Host, operation: Operation | None) -> Attention | None:
     """Why the host needs attention; None: it does not."""
     if host.state is State.FAILED:
@@ -157,7 +163,7 @@ def attention_of(parts: Parts, host: Host, operation: Operation | None) -> Atten
     if question_of(parts, host) is not None:
         return "machine"
     wipe = parts.store.read(lambda db: wipes.find(db, operation.id))
-    if wipe is not None and wipe.needs_decision:
+    if (wipe is not None and wipe.needs_decision) or _asks_for_disks(parts, host):
         return "disks"
     if lacks_password(parts, host, operation):
         return "password"

@@ -19,6 +19,7 @@ from provd.web.hosts.host_views import lacks_password
 from provd.web.json_views import Time, rfc3339
 from provd.web.operations.installer_log import installer_log_view
 from provd.web.operations.operation_steps import Step, steps
+from provd.web.operations.system_disks import system_disks_view
 from provd.web.operations.wipe import certificate
 
 RETRIES = {Kind.DECOMMISSION: "remove", Kind.PROFILE: "profile", Kind.WIPE: "wipe"}
@@ -59,6 +60,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
         "can_repeat_profile": failed_step and host is not None and parts.cluster_access.can_log_in(host),
         "steps": steps(operation, host.state if host is not None else None, departure, lines, wipe),
         "wipe": certificate(operation, wipe) if wipe is not None else None,
+        "system_disks": system_disks_view(parts, operation.id),
         "undecided": wipe is not None and wipe.needs_decision,
         "profile": profile,
         "old_settings": old,

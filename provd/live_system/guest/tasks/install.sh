@@ -1,6 +1,8 @@
-# Download the installer's ISO, check it, and start the installer.
+# Inspect the machine, download the installer's ISO, check it, and start the installer.
 # Variables: `iso` is its URL, `size` and `sha256` those of the prepared ISO, in which the installer's settings
 # start at sector `mode_sector`. The settings of this installation replace /placeholder there.
+
+. /inspect.sh
 
 checksum() {
     {
@@ -9,6 +11,8 @@ checksum() {
         dd bs=2048 skip=$((mode_sector + 1)) if=/proxmox.iso
     } 2>/dev/null | sha256sum | cut -d ' ' -f 1
 }
+
+inspect
 
 damaged=0
 for delay in 5 10 15 20 25; do

@@ -1,5 +1,7 @@
 # Test memory and disks, then install. Nothing is written to a disk before all tests have passed.
-# Variables: `seconds` for the memory, `disks` that the installer will erase, and those of install.sh.
+# Variables: `seconds` for the memory, and those of install.sh.
+
+. /inspect.sh
 
 SAMPLES=32 # on each disk, from the first to the last MiB
 
@@ -12,14 +14,6 @@ progress() {
 fail() {
     report failed "$1"
     restart "$1"
-}
-
-# A disk that is configured by its id has no such name here: then test all disks.
-disks_to_test() {
-    for disk in $disks; do
-        [ -b "$disk" ] || { ls -d /dev/sd? /dev/sd?? /dev/vd? /dev/nvme*n? /dev/mmcblk? 2>/dev/null; return; }
-    done
-    echo "$disks"
 }
 
 test_disk() {
@@ -54,9 +48,10 @@ test_memory() {
     killall memtester
 }
 
-found=$(disks_to_test)
-[ -n "$found" ] || fail "found no disk to test. If the installer finds one, rebuild without the hardware test"
-for disk in $found; do
+inspect
+[ -n "$disks" ] || disks=$(list_disks | sed 's|^|/dev/|')
+[ -n "$disks" ] || fail "found no disk to test. If the installer finds one, rebuild without the hardware test"
+for disk in $disks; do
     progress "testing the disk $disk"
     test_disk "$disk"
 done

@@ -1,31 +1,9 @@
 # Erase disks, and report how. provd first compares the machine and its disks with those that an operator
 # confirmed, and names the disks to erase. Until then, nothing is written.
 
-. /disks.sh
+. /inspect.sh
 
-describe_machine() {
-    dmi=/sys/class/dmi/id
-    printf '{"boot": "%s", "dmi": {' "$(cat /proc/sys/kernel/random/boot_id)"
-    printf '"system": {"uuid": "%s", ' "$(text $dmi/product_uuid)"
-    printf '"serial": "%s", "name": "%s"}, ' "$(text $dmi/product_serial)" "$(text $dmi/product_name)"
-    printf '"baseboard": {"serial": "%s"}, ' "$(text $dmi/board_serial)"
-    printf '"chassis": {"serial": "%s"}}, "network_interfaces": [' "$(text $dmi/chassis_serial)"
-    comma=
-    for card in /sys/class/net/*; do
-        [ -e "$card/device" ] || continue
-        printf '%s{"link": "%s", "mac": "%s"}' "$comma" "${card##*/}" "$(text "$card/address")"
-        comma=', '
-    done
-    printf '], "disks": ['
-    comma=
-    for name in $(list_disks); do
-        describe_disk "$name" >"/tmp/seen/$name"
-        printf '%s%s' "$comma" "$(cat "/tmp/seen/$name")"
-        comma=', '
-    done
-    printf ']}'
-}
-
+wait_for_disks
 say "waiting for the disks to erase"
 while :; do
     machine=$(describe_machine)

@@ -1,0 +1,53 @@
+"""`provd operation disks`: the disks that a rebuild installs on."""
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import WrongUse
+from provd.cli.operations import find
+from provd.cli.output import output_option, print_json, print_table, yes_option
+from provd.cli.wipe import ask, described
+from provd.domain.text.wording import capitalized
+
+
+@click.command()
+@click.argument("operation")
+@click.option(
+    "--disk",
+    "keys",
+    multiple=True,
+    metavar="KEY",
+    help="Erase this disk and install on it. Repeat it for each disk of a RAID.",
+)
+@yes_option
+@output_option
+@click.pass_obj
+def disks(client: Client, operation: str, keys: tuple[str, ...], yes: bool, output: str) -> None:
+    """Show the disks of a rebuild, or select them if it asks."""
+    found = find(client, operation)
+    path = f"/api/operations/{found['id']}/system-disks"
+    view = client.get(path)
+    if keys:
+        by_key = {disk["key"]: disk for disk in view["disks"]}
+        if unknown := [key for key in keys if key not in by_key]:
+            raise WrongUse(f"No disk has the key {unknown[0]}. Keys: {', '.join(by_key) or 'none'}")
+        ask(found["hostname"], [by_key[key] for key in keys], yes)
+        needs_restart = view["needs_restart"]
+        view = client.post(path, {"hostname": found["hostname"], "disks": list(keys)})
+        if needs_restart:
+            click.echo("Restart the machine, unless the installation begins.", err=True)
+    if output == "json":
+        print_json(view)
+        return
+    rows = [
+        (disk["key"], described(disk), contents(disk), "yes" if disk["selected"] else "no")
+        for disk in view["disks"]
+    ]
+    print_table(("key", "disk", "contents", "selected"), rows, none="The machine has not reported its disks")
+    if view["question"]:
+        command = f"provd operation disks {found['id']}{' --disk KEY' * view['count']}"
+        click.echo(f"{capitalized(view['question'])}. To select: {command}", err=True)
+
+
+def contents(disk: Json) -> str:
+    return "unknown" if disk["contents"] is None else ", ".join(disk["contents"]) or "blank"

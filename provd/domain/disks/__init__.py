@@ -1,0 +1,1 @@
+"""Which disks an installation erases."""

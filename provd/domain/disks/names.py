@@ -1,0 +1,66 @@
+"""The ways to name a disk in a plan: kernel name, link in /dev/disk/by-id, serial number, or rule."""
+
+import re
+from enum import Enum, auto
+
+from provd.domain.errors import Invalid
+
+BY_ID = "/dev/disk/by-id/"
+
+_KERNEL = r"(sd|hd|vd|xvd)[a-z]{1,3}|(nvme)[0-9]{1,3}n[0-9]{1,3}|(mmcblk)[0-9]{1,3}"
+_PARTITION = re.compile(
+    r"(/dev/)?((sd|hd|vd|xvd)[a-z]{1,3}[0-9]{1,3}|(nvme[0-9]+n|mmcblk)[0-9]+p[0-9]+)|.*-part[0-9]+"
+)
+_LINK = re.compile(r"[a-z0-9]+-[A-Za-z0-9#+.:=@_-]{1,240}")
+_BUS = re.compile(r"(ata|nvme|scsi|wwn|usb|virtio|mmc)-.*")
+_NO_DISK = re.compile(r"(dm|md|lvm)-.*")
+_SERIAL = re.compile(r"[A-Za-z0-9][A-Za-z0-9#+.:=@_-]{2,127}")
+_RULE = re.compile(r"(smallest|largest)(?:[ _-]+(disk|nvme|ssd|hdd))?")
+
+
+class Form(Enum):
+    KERNEL = auto()
+    """`/dev/sda`. Linux gives out these names in a different order at each boot."""
+    LINK = auto()
+    SERIAL = auto()
+    RULE = auto()
+    """`smallest nvme`"""
+
+
+def parse_disk(text: str) -> str:
+    """The canonical name of a whole disk. Raises `Invalid`."""
+    name = text.strip()
+    if rule := _RULE.fullmatch(name.lower()):
+        return f"{rule[1]} {rule[2] or 'disk'}"
+    if _PARTITION.fullmatch(name):
+        raise Invalid(f"{name[:80]!r} is a partition: the installer takes whole disks", "disk")
+    if re.fullmatch(_KERNEL, name):
+        raise Invalid(f"{name!r} is not a disk: write the whole path, like /dev/{name}", "disk")
+    if name.startswith(BY_ID) or _BUS.fullmatch(name):
+        link = name.removeprefix(BY_ID)
+        if _NO_DISK.fullmatch(link):
+            raise Invalid(
+                f"{name[:80]!r} names a volume, which an installation removes: name its disk", "disk"
+            )
+        if _LINK.fullmatch(link):
+            return BY_ID + link
+    elif family(name) or _SERIAL.fullmatch(name):
+        return name
+    raise Invalid(
+        f"{text[:80]!r} is not a disk: write its serial number, its link in /dev/disk/by-id, the whole path "
+        "like /dev/nvme0n1, or a rule: smallest or largest, then disk, nvme, ssd or hdd",
+        "disk",
+    )
+
+
+def form_of(name: str) -> Form:
+    """`name` is canonical."""
+    if name.startswith("/"):
+        return Form.LINK if name.startswith(BY_ID) else Form.KERNEL
+    return Form.RULE if _RULE.fullmatch(name) else Form.SERIAL
+
+
+def family(device: str) -> str:
+    """`sd` for /dev/sda. Disks of one family can get each other's names. Empty: it is no kernel name."""
+    found = re.fullmatch(f"/dev/(?:{_KERNEL})", device)
+    return found[1] or found[2] or found[3] if found else ""

@@ -1,0 +1,81 @@
+"""Finds the disks that the names of a plan mean in one list of a machine's disks."""
+
+from collections import Counter
+from collections.abc import Sequence
+
+from provd.domain.disks.names import Form, family, form_of
+from provd.domain.disks.recognition import is_called
+from provd.domain.errors import CannotInstall
+from provd.domain.machines.hardware import Disk
+
+
+class UnclearDisk(CannotInstall):
+    """provd would have to guess. The message is a sentence without a full stop."""
+
+
+class MissingDisk(UnclearDisk):
+    """No disk has the name."""
+
+
+def resolve(names: Sequence[str], disks: Sequence[Disk]) -> tuple[Disk, ...]:
+    """One disk for each name. Raises `UnclearDisk`."""
+    by_form = {form: [name for name in names if form_of(name) is form] for form in Form}
+    found = [_only(name, disks) for name in (*by_form[Form.SERIAL], *by_form[Form.LINK])]
+    for kind in dict.fromkeys(map(family, by_form[Form.KERNEL])):
+        wanted = [name for name in by_form[Form.KERNEL] if family(name) == kind]
+        system = [disk for disk in disks if disk.system and family(disk.device) == kind and disk not in found]
+        found += _by_kernel_names(wanted, system, disks)
+    for rule, count in Counter(by_form[Form.RULE]).items():
+        found += _by_rule(rule, count, [disk for disk in disks if disk not in found])
+    if twice := [disk for disk in found if found.count(disk) > 1]:
+        raise UnclearDisk(f"{twice[0].described} is named twice")
+    return tuple(found)
+
+
+def chosen_by_chance(names: Sequence[str], chosen: Sequence[Disk], disks: Sequence[Disk]) -> list[Disk]:
+    """The chosen disks that may have data, and that another boot could have kept under another name.
+
+    A USB drive always counts, because it may only be plugged in for a while.
+    """
+    shared = {family(disk.device) for disk in disks if disk not in chosen}
+    return [
+        disk
+        for disk in chosen
+        if disk.device in names
+        and (disk.usb or family(disk.device) in shared)
+        and not (disk.system or disk.blank)
+    ]
+
+
+def _only(name: str, disks: Sequence[Disk]) -> Disk:
+    found = [disk for disk in disks if name in disk.links] or [one for one in disks if is_called(one, name)]
+    if not found:
+        raise MissingDisk(f"the machine has no disk {name}")
+    if len(found) > 1:
+        raise UnclearDisk(f"{name} matches more than one disk")
+    return found[0]
+
+
+def _by_kernel_names(names: Sequence[str], system: Sequence[Disk], disks: Sequence[Disk]) -> list[Disk]:
+    """They mean the disks of the installed system, if those can have these names in another boot."""
+    if len(system) == len(names) and {disk.device for disk in disks} >= set(names):
+        return list(system)
+    return [_only(name, disks) for name in names]
+
+
+def _by_rule(rule: str, count: int, disks: Sequence[Disk]) -> list[Disk]:
+    """A rule that a plan has twice means the first two disks in its order. It never selects a USB drive."""
+    order, kind = rule.split()
+    internal = [disk for disk in disks if not disk.usb and (kind != "nvme" or family(disk.device) == kind)]
+    if not all(disk.size for disk in internal):
+        raise UnclearDisk(f"the rule “{rule}” needs the sizes of the disks, which are unknown")
+    fitting = [disk for disk in internal if kind in ("disk", "nvme", "hdd" if disk.rotational else "ssd")]
+    ranked = sorted(
+        fitting, key=lambda disk: (disk.size * (-1 if order == "largest" else 1), not disk.system)
+    )
+    if len(ranked) < count:
+        raise MissingDisk(f"the machine has too few disks for the rule “{rule}”")
+    last = ranked[count - 1]
+    if any((disk.size, disk.system) == (last.size, last.system) for disk in ranked[count:]):
+        raise UnclearDisk(f"the rule “{rule}” fits several disks of the same size")
+    return ranked[:count]

@@ -1,0 +1,105 @@
+"""Tells the installer which disks to erase, by serial number wherever its answer file can say that.
+
+A filter has one pattern for each udev property, and selects the disks that match any of them. So each disk
+of a RAID needs another property. Source: the Proxmox installer 8.4 to 9.2, and udev's
+60-persistent-storage.rules.
+"""
+
+import re
+from collections.abc import Mapping, Sequence
+from itertools import permutations
+
+from provd.domain.disks.names import BY_ID, Form, family, form_of
+from provd.domain.disks.recognition import is_unique
+from provd.domain.disks.resolution import UnclearDisk
+from provd.domain.disks.selection import DiskSelection
+from provd.domain.machines.hardware import Disk
+
+PROPERTIES = ("ID_SERIAL_SHORT", "ID_SERIAL", "DEVLINKS", "ID_WWN_WITH_EXTENSION", "ID_WWN")
+"""Those with the serial number come first: the WWN of an NVMe drive can change with the kernel."""
+
+_UNCHANGED = re.compile(r"[A-Za-z0-9#+.:=@_-]+")
+"""Characters that udev does not replace, and that are not special in a pattern."""
+
+Patterns = Mapping[str, str]
+
+
+def disk_selector(selection: DiskSelection) -> dict[str, object]:
+    """The key `filter` or `disk-list` with its value. Raises `UnclearDisk`."""
+    if selection.question:
+        raise UnclearDisk(selection.question)
+    if found := serial_filter(selection):
+        return {"filter": found}
+    if selection.current:
+        return {"disk-list": [disk.device for disk in selection.erased]}
+    if selection.expects_list:
+        raise UnclearDisk(
+            "the machine did not report its disks in this boot. Restart it, or name the disk by its serial "
+            "number and rebuild the host"
+        )
+    if selection.chosen and len(selection.chosen) == len(selection.latest.disks):
+        return {"disk-list": [disk.device for disk in selection.erased]}
+    if not selection.chosen and all(form_of(name) is Form.KERNEL for name in selection.names):
+        return {"disk-list": list(selection.names)}
+    names = ", ".join([disk.described for disk in selection.chosen] or selection.names)
+    raise UnclearDisk(f"without the live system, the answer file cannot select exactly {names}")
+
+
+def serial_filter(selection: DiskSelection) -> Patterns:
+    """A filter for exactly the selected disks. It is empty if there is none."""
+    if selection.chosen:
+        options = [_patterns_of_disk(disk, selection.latest.disks) for disk in selection.erased]
+    else:
+        options = [_patterns_of_name(name) for name in selection.names]
+    filters = (
+        {key: patterns[key] for key, patterns in zip(keys, options, strict=True)}
+        for keys in permutations(PROPERTIES, len(options))
+        if all(key in patterns for key, patterns in zip(keys, options, strict=True))
+    )
+    if selection.chosen:
+        return next(filters, {})
+    # Nothing shows what else a wildcard would match on an unseen machine.
+    return min(filters, key=lambda found: "".join(found.values()).count("*"), default={})
+
+
+def _patterns_of_disk(disk: Disk, among: Sequence[Disk]) -> Patterns:
+    if not disk.as_in_udev:
+        return {}
+    others = [other for other in among if other != disk]
+    patterns = {}
+    if _UNCHANGED.fullmatch(serial := disk.serial_number) and is_unique(serial, disk, among):
+        if disk.serial:
+            patterns["ID_SERIAL_SHORT"] = serial
+        texts = (" ".join((one.model, one.serial, one.serial_id, one.wwn, *one.links)) for one in others)
+        if len(serial) >= 6 and not any(serial in text for text in texts):
+            patterns |= dict.fromkeys(("ID_SERIAL", "DEVLINKS"), f"*{serial}*")
+        # For NVMe drives, only newer releases of udev append the number of the namespace.
+        if _UNCHANGED.fullmatch(disk.serial_id) and family(disk.device) != "nvme":
+            patterns["ID_SERIAL"] = disk.serial_id
+    for key, wwn in (("ID_WWN", disk.wwn), ("ID_WWN_WITH_EXTENSION", disk.wwn_id)):
+        if (
+            _UNCHANGED.fullmatch(wwn)
+            and is_unique(wwn, disk, among)
+            and all(wwn != one.wwn for one in others)
+        ):
+            patterns[key] = wwn
+    return patterns
+
+
+def _patterns_of_name(name: str) -> Patterns:
+    """For a disk that provd has never seen."""
+    if form_of(name) is Form.SERIAL:
+        return {"ID_SERIAL_SHORT": name, "ID_SERIAL": f"*_{name}*", "DEVLINKS": f"*_{name}*"}
+    if form_of(name) is not Form.LINK:
+        return {}
+    bus, _, rest = name.removeprefix(BY_ID).partition("-")
+    patterns = {"DEVLINKS": f"*{name}*"}
+    if bus == "wwn":
+        patterns["ID_WWN_WITH_EXTENSION"] = rest
+    elif bus == "nvme" and rest.startswith(("eui.", "nvme.", "uuid.")):
+        patterns["ID_WWN"] = rest
+    elif bus == "nvme":
+        patterns["ID_SERIAL"] = rest if re.search("_[0-9]{1,3}$", rest) else f"{rest}_1"
+    elif bus in ("ata", "virtio") or (bus == "scsi" and rest.startswith("3")):
+        patterns["ID_SERIAL"] = rest
+    return patterns

@@ -1,0 +1,146 @@
+# Functions that describe the machine and what is on its disks. They only read.
+
+. /disks.sh
+
+QUIET_SECONDS=5
+LONGEST_WAIT=45
+
+# An NVMe controller that still starts, or a USB drive that has no disk yet.
+disks_are_coming() {
+    ! cat /sys/class/nvme/*/state 2>/dev/null | grep -q -e new -e connecting -e resetting || return 0
+    for class in /sys/bus/usb/devices/*/bInterfaceClass; do
+        [ "$(text "$class")" != 08 ] || ls -d "${class%/*}"/host*/target*/*/block >/dev/null 2>&1 || return 0
+    done
+    return 1
+}
+
+# Disks appear for some seconds after their controller, and can need another driver then.
+wait_for_disks() {
+    waited=0 quiet=0 devices=
+    while [ $quiet -lt $QUIET_SECONDS ] && [ $waited -lt $LONGEST_WAIT ]; do
+        earlier=$devices devices=$(ls /sys/block /sys/bus/usb/devices /sys/bus/scsi/devices 2>/dev/null)
+        quiet=$((quiet + 1))
+        [ $waited = 0 ] || [ "$devices" = "$earlier" ] || { load_drivers; quiet=0; }
+        ! disks_are_coming || quiet=0
+        sleep 1
+        waited=$((waited + 1))
+    done
+}
+
+# LVM keeps the versions of its metadata as text at the start of a physical volume. The newest one counts.
+volume_group_on() {
+    dd if="/dev/$1" bs=1M count=1 2>/dev/null | tr '\0' '\n' |
+        awk '/ [{]$/ { name = $1 } /^seqno = / && $3 > newest { newest = $3; found = name } END { print found }'
+}
+
+# is_unused_at NAME SECTOR: drives return only zeros or only ones for a MiB that was never written.
+is_unused_at() {
+    dd if="/dev/$1" of=/tmp/unused bs=512 skip="$2" count=2048 2>/dev/null && [ -s /tmp/unused ] &&
+        [ "$(tr -d '\000\377' </tmp/unused | wc -c)" = 0 ]
+}
+
+# signature_of NAME SECTORS: prints type and label of what a disk or partition holds, and nothing if it is empty.
+signature_of() {
+    timeout 20 /bin/blkid -p -o export "/dev/$1" >/tmp/signature 2>/dev/null
+    kind=$(sed -n 's/^TYPE=//p' /tmp/signature)
+    if [ "$kind" = LVM2_member ]; then
+        echo "$kind $(volume_group_on "$1")"
+    elif [ -n "$kind" ]; then
+        echo "$kind $(sed -n 's/^LABEL=//p' /tmp/signature)"
+    elif ! is_unused_at "$1" 0 || ! is_unused_at "$1" $(($2 > 2048 ? $2 - 2048 : 0)); then
+        grep -q ^PTTYPE= /tmp/signature && echo partitions || echo unknown
+    fi
+}
+
+# One line for each thing on a disk. Only a disk without any line is blank.
+signatures_on() {
+    signature_of "$1" "$(text "/sys/block/$1/size")"
+    for part in "/sys/block/$1/$1"*; do
+        # Smaller partitions than 32 MiB hold boot code, or are reserved by ZFS or Windows.
+        [ ! -e "$part/size" ] || signature_of "${part##*/}" "$(text "$part/size")" |
+            if [ "$(text "$part/size")" -lt 65536 ]; then grep -vx unknown; else cat; fi
+    done
+}
+
+usb_serial_of() {
+    parent=$(path_of "$1")
+    while [ -n "$parent" ] && [ ! -e "$parent/idVendor" ]; do parent=${parent%/*}; done
+    [ -z "$parent" ] || text "$parent/serial"
+}
+
+# Each disk is read only once, because the report is repeated while provd waits for an operator.
+inspect_disk() {
+    about=$(describe_disk "$1")
+    if [ "$about" != "$(cat "/tmp/seen/$1" 2>/dev/null)" ]; then
+        echo "$about" >"/tmp/seen/$1"
+        signatures_on "$1" | head -n 32 | while read -r line; do
+            printf '"%s", ' "$(echo "$line" | clean)"
+        done | sed 's/, $//' >"/tmp/seen/$1.signatures"
+    fi
+    [ "$(text "/sys/block/$1/queue/rotational")" = 0 ] && rotational=false || rotational=true
+    printf '%s, "vendor": "%s", ' "${about%?}" "$(text "/sys/block/$1/device/vendor")"
+    printf '"usb_serial": "%s", "rotational": %s, ' "$(usb_serial_of "$1")" $rotational
+    printf '"signatures": [%s]}' "$(cat "/tmp/seen/$1.signatures")"
+}
+
+describe_machine() {
+    dmi=/sys/class/dmi/id
+    printf '{"boot": "%s", "dmi": {' "$(cat /proc/sys/kernel/random/boot_id)"
+    printf '"system": {"uuid": "%s", ' "$(text $dmi/product_uuid)"
+    printf '"serial": "%s", "name": "%s"}, ' "$(text $dmi/product_serial)" "$(text $dmi/product_name)"
+    printf '"baseboard": {"serial": "%s"}, ' "$(text $dmi/board_serial)"
+    printf '"chassis": {"serial": "%s"}}, ' "$(text $dmi/chassis_serial)"
+    kib=$(awk '/^MemTotal/ { print $2 }' /proc/meminfo 2>/dev/null)
+    printf '"memory_mib": %s, "network_interfaces": [' $((${kib:-0} / 1024))
+    comma=
+    for link in $(list_cards); do
+        [ "$(text "/sys/class/net/$link/carrier")" = 1 ] && carrier=true || carrier=false
+        printf '%s{"link": "%s", "mac": "%s", ' "$comma" "$link" "$(text "/sys/class/net/$link/address")"
+        printf '"carrier": %s}' $carrier
+        comma=', '
+    done
+    printf '], "disks": ['
+    comma=
+    for name in $(list_disks); do
+        printf '%s%s' "$comma" "$(inspect_disk "$name")"
+        comma=', '
+    done
+    printf ']}'
+}
+
+list_cards() {
+    for link in /sys/class/net/*; do
+        [ ! -e "$link/device" ] || echo "${link##*/}"
+    done
+}
+
+# Only a card that is up shows its link. The installer can only rename one that is down.
+set_other_cards() {
+    for link in $(list_cards); do
+        [ "$(text "/sys/class/net/$link/address")" = "$mac" ] || ip link set "$link" "$1"
+    done
+}
+
+# Report the machine until provd knows which disks the installer will erase. Sets `disks` to their devices.
+inspect() {
+    say "inspecting the machine"
+    set_other_cards up
+    wait_for_disks
+    failures=0 orders=
+    while :; do
+        last=$orders orders=$(ask inspection "$(describe_machine)")
+        case $? in
+            0) failures=0 ;;
+            2) restart "provd refused this machine: see the log of the operation" ;;
+            *) failures=$((failures + 1)) ;;
+        esac
+        [ $failures -lt 24 ] || boot_again "cannot send reports to $url"
+        case $orders in
+            install*) break ;;
+            wait*) [ "$last" = "$orders" ] || say "select the disk to erase on the page of the operation" ;;
+        esac
+        sleep 5
+    done
+    set_other_cards down
+    disks=${orders#install}
+}

@@ -1,0 +1,186 @@
+"""Decides which disks the installer erases, from what the machine reports before it gets its answer file.
+
+The live system repeats its inspection until the disks are clear (provd/live_system/guest/inspect.sh). The
+relay sends the installer's own list. If provd would have to guess, it asks an operator.
+"""
+
+from collections.abc import Callable, Sequence
+from datetime import timedelta
+from uuid import uuid4
+
+import trio
+from attrs import Factory, evolve, frozen
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.disks.contents import changes_to_kept
+from provd.domain.disks.names import family
+from provd.domain.disks.selection import DECISION_SECONDS, DiskList, DiskSelection
+from provd.domain.errors import CannotInstall, Conflict, Invalid, MachineRefused
+from provd.domain.hosts import Host, OperationId
+from provd.domain.installation.install_plan import InstallPlan
+from provd.domain.machines.hardware import Disk, hardware_name
+from provd.domain.machines.identity import Match, compare
+from provd.installer.disk_setup import serial_filter
+from provd.installer.reports import parse_live_info
+from provd.operations.machines.active_host import ActiveHost
+from provd.progress.deadlines import HostDeadlines
+from provd.store import hosts, operations
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+from provd.store.machines import disk_selections, hardware, identities
+from provd.system.rate_limit import RateLimit
+
+LIST_SECONDS = 20.0
+QUESTION_SECONDS = 25.0
+"""How long provd holds the answer file for the installer's list, and then for an operator. The installer
+waits 60 s in all."""
+
+INSTALL, WAIT = "install", "wait"
+
+
+@frozen(eq=False)
+class DiskReports:
+    fleet: Fleet
+    deadlines: HostDeadlines
+    plan_of: Callable[[Host], InstallPlan | str]
+    _lists: RateLimit = Factory(lambda: RateLimit(burst=20, seconds=5))
+    """Limits the writes, because machines can send any number of lists."""
+
+    def selection(self, db: Db, active: ActiveHost) -> DiskSelection:
+        """A rebuild that an older provd has started gets the disks that its checks have shown."""
+        if (stored := disk_selections.find(db, active.operation.id)) is not None:
+            return stored
+        plan = self.plan_of(active.host)
+        machine, reported = identities.get(db, active.host.id).known, hardware.get(db, active.host.id)
+        known = (machine.disks if machine else None) or (reported.hardware.disks if reported else None)
+        return DiskSelection.shown(() if isinstance(plan, str) else plan.disks, known)
+
+    def _read(self, active: ActiveHost) -> DiskSelection:
+        return self.fleet.store.read(lambda db: self.selection(db, active))
+
+    async def restarted(self, active: ActiveHost) -> None:
+        """The kernel names of the last boot mean nothing any more."""
+        await self._update(active, DiskSelection.after_restart)
+
+    async def inspected(self, active: ActiveHost, body: bytes) -> str:
+        """The response to the live system: `wait`, or `install` with the devices that will be erased."""
+        info = parse_live_info(body)
+        found = DiskList(
+            tuple(disk.disk for disk in info.disks if family(disk.device)), hardware_name(info.boot)
+        )
+        known = self.fleet.store.read(lambda db: identities.get(db, active.host.id)).known
+        # The request for the answer file decides about another machine, and about disks without a driver.
+        if compare(known, info.identity) is Match.OTHER or not found.disks:
+            return INSTALL
+        if self._read(active).seen != found and not self._lists.allows(active.host.id):
+            return WAIT
+        selection = await self._update(active, lambda before: before.after_list(found), info.described)
+        return WAIT if selection.question else " ".join([INSTALL, *(one.device for one in selection.erased)])
+
+    async def listed(self, active: ActiveHost, disks: tuple[Disk, ...]) -> None:
+        """Keep the installer's list for its request of the answer file."""
+        if self._lists.allows(active.host.id):
+            await self._update(active, lambda before: evolve(before, installer_disks=disks))
+
+    async def for_answer(self, active: ActiveHost) -> DiskSelection:
+        """Wait for what is still missing, as long as the installer waits for its answer file."""
+
+        def is_complete(now: DiskSelection) -> bool:
+            inspected = now.current and bool(serial_filter(now))
+            return inspected or now.installer_disks is not None or not now.expects_list
+
+        await self._wait(active, is_complete, LIST_SECONDS)
+        boot = str(uuid4())
+        await self._update(active, lambda before: before.after_answer_request(boot))
+        await self._wait(active, lambda now: not now.question, QUESTION_SECONDS)
+        return self._read(active)
+
+    async def _wait(self, active: ActiveHost, done: Callable[[DiskSelection], bool], seconds: float) -> None:
+        with trio.move_on_after(seconds):
+            while not done(self._read(active)):
+                await self.fleet.change_signal.next().wait()
+
+    async def select(self, operation_id: OperationId, hostname: str, keys: Sequence[str], by: str) -> None:
+        """An operator's answer. Raises `Conflict` if provd did not ask, and `Invalid`."""
+        operation = self.fleet.store.read(lambda db: operations.get(db, operation_id))
+        if hostname != operation.hostname:
+            raise Invalid(f"must be the name of the host, {operation.hostname}", "hostname")
+        active = ActiveHost(self.fleet.host(operation.host_id), operation)
+        try:
+            await self._update(active, lambda before: before.decided(keys), by=by)
+        except MachineRefused as exc:
+            raise Conflict(str(exc)) from exc
+
+    async def _update(
+        self,
+        active: ActiveHost,
+        step: Callable[[DiskSelection], DiskSelection],
+        machine: str = "",
+        by: str = "",
+    ) -> DiskSelection:
+        """Raises `MachineRefused` once the answer file was sent. `machine` and `by` are for the log."""
+        plan = self.plan_of(active.host)
+
+        def write(change: Change) -> DiskSelection:
+            host = hosts.get(change.db, active.host.id)
+            if (
+                not self.fleet.offers_installer(host)
+                or not operations.get(change.db, active.operation.id).active
+            ):
+                raise MachineRefused(f"{host.hostname} is not waiting for an installation")
+            before = self.selection(change.db, active)
+            after = step(before)
+            disk_selections.put(change.db, active.operation.id, after)
+            if after.asked and not before.asked and host.armed_until is not None:
+                hosts.arm(change.db, host.id, host.armed_until + timedelta(seconds=DECISION_SECONDS))
+            if machine and after.seen != before.seen:
+                _note(change, host, Event.HOST_INSPECTED, f"{machine}; disks: {_listed(after.latest.disks)}")
+            if after.question and after.question != before.question:
+                _note(change, host, Event.DISKS_UNDECIDED, _ask(active, after), Level.WARNING)
+            elif after.erased and (before.question or (after.current and not before.current)):
+                _note_selected(change, host, plan, after, by)
+            return after
+
+        selection = self._read(active)
+        if step(selection) != selection:
+            selection = await self.fleet.change(write)
+            self.deadlines.update()
+        return selection
+
+
+def wrong_disks(selection: DiskSelection, reported: tuple[Disk, ...]) -> CannotInstall | None:
+    """The error if the installer's report names other disks than the selected ones."""
+    if selection.is_confirmed_by(reported):
+        return None
+    used = ", ".join(disk.described for disk in reported if disk.system)
+    wanted = ", ".join([disk.described for disk in selection.erased] or selection.names)
+    return CannotInstall(
+        f"The installer reports that it has erased {used}, but the rebuild had selected {wanted}.",
+        advice=["Check the data on the disks before you write anything to them. Then rebuild the host."],
+    )
+
+
+def _ask(active: ActiveHost, selection: DiskSelection) -> str:
+    restart = "" if selection.installer_disks is None else ", then restart the machine"
+    return (
+        f"nothing is erased yet: {selection.question}. Select the disk to erase on the page of the "
+        f"operation, or with `provd operation disks {active.operation.id}`{restart}"
+    )
+
+
+def _note_selected(
+    change: Change, host: Host, plan: InstallPlan | str, selection: DiskSelection, by: str
+) -> None:
+    who = f"{by} selected" if by else "the installer will erase"
+    _note(change, host, Event.DISKS_SELECTED, f"{who} {_listed(selection.erased)}")
+    kept = [disk for disk in selection.latest.disks if disk not in selection.erased]
+    for sentence in () if isinstance(plan, str) else changes_to_kept(plan, kept):
+        _note(change, host, Event.DISKS_RENAMED, sentence, Level.WARNING)
+
+
+def _listed(disks: Sequence[Disk]) -> str:
+    return "; ".join(disk.detailed + (": blank" if disk.blank else "") for disk in disks)
+
+
+def _note(change: Change, host: Host, event: Event, message: str, level: Level = Level.INFO) -> None:
+    change.note(NewActivity(event=event, message=message, level=level, host_id=host.id))

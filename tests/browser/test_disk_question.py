@@ -1,0 +1,32 @@
+"""Selecting the disk to install on."""
+
+from playwright.sync_api import expect
+
+from browser.pages import open_page
+from deploy.lab.machine.data_disks import Kind, write_data
+from deploy.lab.machine.hardware import Disk
+
+
+def test_the_selected_disk_is_erased_and_the_next_dialog_sends_it(lab, page):
+    disks = tuple(Disk(name=f"nvme{n}n1", size=1 << 40, serial=f"S6B0NX{n}", model="Lab SSD") for n in (0, 1))
+    machine = lab.machine(disks=disks)
+    write_data(machine, "nvme0n1", Kind.ZFS, "tank")
+    write_data(machine, "nvme1n1", Kind.LVM, "<b>old</b>")
+    host = lab.register(machine, options={"cluster": "none"})
+    open_page(page, f"/ops/{lab.rebuild(host)['id']}")
+    lab.power_on(machine)
+    form = page.locator("#system-disks-form")
+    expect(form.get_by_label("ZFS pool tank")).not_to_be_checked()
+    form.get_by_label("volume group <b>old</b>").check()
+    form.get_by_label("Type nuc1 to confirm").fill("nuc1")
+    form.get_by_role("button", name="Erase and install").click()
+    expect(page.locator("#outcome")).to_contain_text("done")
+    assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
+
+    open_page(page, f"/hosts/{host['id']}")
+    page.locator("#open-rebuild").click()
+    page.get_by_role("dialog").get_by_label("Type nuc1 to confirm").fill("nuc1")
+    with page.expect_request("**/rebuild") as sent:
+        page.locator("#rebuild-go").click()
+    assert sent.value.post_data_json["disks"] == ["S6B0NX1"]
+    page.wait_for_url("**/ops/*")

@@ -1,0 +1,118 @@
+"""A rebuild erases the intended disks, although their names change at each boot."""
+
+import pytest
+from attrs import evolve
+
+from deploy.lab.machine.data_disks import Kind, read_data, write_data
+from deploy.lab.machine.hardware import Disk, in_boot
+from endtoend.world import open_world
+from provd.domain.activity import Event
+
+ALONE = {"cluster": "none"}
+
+
+def drives(count):
+    return tuple(
+        Disk(name=f"nvme{n}n1", size=1 << 40, serial=f"S6B0NX000{n}", model="Lab SSD") for n in range(count)
+    )
+
+
+def erased(machine):
+    return {disk.serial: count for disk in machine.hardware.disks if (count := machine.wipes(disk.name))}
+
+
+def first_in_next_boot(machine):
+    return in_boot(machine.hardware, machine.boots + 1, machine.mac).disks[0]
+
+
+async def select(world, operation, *keys, expect=200):
+    body = {"hostname": operation["hostname"], "disks": keys}
+    return await world.call("POST", f"/api/operations/{operation['id']}/system-disks", body, expect=expect)
+
+
+@pytest.mark.parametrize("boot", ["live system", "no driver", "installer_url"])
+async def test_a_member_keeps_its_data_disks(tmp_path, boot):
+    async with open_world(tmp_path / "lab", members=2, trusted=True) as world:
+        if boot == "installer_url":
+            world.use_installer_url()
+        await world.start()
+        machine = world.member_machine(3, disks=drives(3))
+        machine.faults.no_live_driver = boot == "no driver"
+        data = {slot: write_data(machine, slot, Kind.ZFS, f"tank-{slot}") for slot in ("nvme1n1", "nvme2n1")}
+        await world.power_on_member(machine)
+        host = await world.register_member(machine)
+        shown = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true")
+        assert shown["serials"] == ["S6B0NX0000"]
+        assert (await world.until_over(await world.rebuild(host)))["outcome"] == "done"
+        assert erased(machine) == {"S6B0NX0000": 1}
+        assert {slot: read_data(machine, slot) for slot in data} == data
+
+
+async def test_asks_once_if_the_name_hits_a_data_disk(world):
+    """The question outlasts a crash. The next rebuild uses the same disk."""
+    await world.start()
+    machine = world.machine(disks=drives(3))
+    tank = first_in_next_boot(machine)
+    write_data(machine, tank.slot, Kind.ZFS, "tank")
+    host = await world.register(machine, options=ALONE)
+    operation = await world.rebuild(host)
+    await select(world, operation, tank.serial, expect=409)
+    world.power_on(machine)
+    await world.reported(operation, Event.DISKS_UNDECIDED)
+    await world.restart_killed()
+    assert (await world.host(host))["attention"] == "disks"
+    view = await world.call("GET", f"/api/operations/{operation['id']}/system-disks")
+    assert [disk["contents"] for disk in view["disks"]] == [["ZFS pool tank"], [], []]
+    blank = view["disks"][2]["key"]
+    for wrong in ((), ("/dev/nvme1n1",), (blank, tank.serial)):
+        await select(world, operation, *wrong, expect=422)
+    assert erased(machine) == {}
+
+    await select(world, operation, blank)
+    assert (await world.until_over(operation))["outcome"] == "done"
+    await select(world, operation, tank.serial, expect=409)
+    await world.power_off(machine)
+    again = await world.rebuild(host)
+    world.power_on(machine)
+    assert (await world.until_over(again))["outcome"] == "done"
+    assert erased(machine) == {blank: 2}
+
+
+async def test_asks_if_the_shown_disk_was_replaced(world):
+    await world.start()
+    machine = world.machine(disks=drives(1))
+    host = await world.register(machine, options=ALONE)
+    operation = await world.rebuild(host)
+    world.power_on(machine)
+    assert (await world.until_over(operation))["outcome"] == "done"
+    await world.power_off(machine)
+    machine.hardware = evolve(machine.hardware, disks=(evolve(drives(1)[0], serial="ANOTHER1"),))
+    operation = await world.rebuild(host)
+    world.power_on(machine)
+    await world.reported(operation, Event.DISKS_UNDECIDED, "S6B0NX0000")
+    assert machine.wipes() == 1
+
+
+async def test_without_the_live_system_the_installers_list_counts(world):
+    await world.start()
+    machine = world.machine(disks=drives(2))
+    machine.faults.no_live_driver = True
+    operation = await world.rebuild(await world.register(machine, options=ALONE))
+    world.power_on(machine)
+    await world.reported(operation, Event.DISKS_UNDECIDED)
+    assert erased(machine) == {}
+    await select(world, operation, "S6B0NX0001")
+    assert (await world.until_over(operation))["outcome"] == "done"
+    assert erased(machine) == {"S6B0NX0001": 1}
+
+
+async def test_a_large_raid_by_serial_numbers(world):
+    """It has more disks than a filter can select."""
+    await world.start()
+    machine = world.machine(disks=drives(8))
+    serials = [disk.serial for disk in drives(8)[1:7]]
+    options = {**ALONE, "filesystem": "zfs", "raid": "raidz-2", "disks": serials}
+    operation = await world.rebuild(await world.register(machine, options=options))
+    world.power_on(machine)
+    assert (await world.until_over(operation))["outcome"] == "done"
+    assert erased(machine) == dict.fromkeys(serials, 1)

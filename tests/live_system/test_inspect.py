@@ -1,0 +1,75 @@
+"""The live system's inspection, with busybox and blkid. It only reads the files that serve as disks."""
+
+import shutil
+import subprocess
+from contextlib import ExitStack
+
+import pytest
+
+from live_system import test_wipe
+from live_system.test_wipe import SIZE, Machine
+from provd.installer.reports import parse_live_info
+from provd.live_system.system import find_program, libraries
+from timeouts import TIMEOUT
+
+pytestmark = test_wipe.pytestmark
+
+
+@pytest.fixture
+def machine(tmp_path):
+    with ExitStack() as stack:
+        machine, blkid = Machine(tmp_path, stack), find_program("blkid")
+        shutil.copy(blkid, machine.root / "bin/blkid")
+        for library in libraries(blkid):
+            (copy := machine.root / library.relative_to("/")).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(library, copy)
+        yield machine
+
+
+def inspect(machine, sleep=":"):
+    script = f"""
+        sleep() {{ {sleep}; }}; load_drivers() {{ :; }}
+        . /inspect.sh; wait_for_disks; describe_machine
+    """
+    command = [find_program("chroot"), machine.root, "/bin/sh", "-c", script]
+    output = subprocess.check_output(command, env={"PATH": "/bin"}, timeout=TIMEOUT)
+    return {one.device: one.disk.contents for one in parse_live_info(output).disks}
+
+
+def add(machine, name, start=b"", end=b""):
+    file = machine.add_disk(name, writable=False)
+    file.write_bytes(start.ljust(SIZE - len(end), b"\0") + end)
+    return file
+
+
+def test_only_a_disk_that_was_read_and_has_nothing_is_blank(machine):
+    add(machine, "sda")
+    subprocess.run([find_program("mke2fs"), "-text4", "-qFL", 'my "photos"', add(machine, "sdb")], check=True)
+    add(machine, "sdc", b"LUKS\xba\xbe\0\1")
+    add(machine, "sdd", end=b"metadata of a controller")
+    add(machine, "sde")
+    (machine.root / "dev/sde").unlink()
+    assert inspect(machine) == {
+        "/dev/sda": (),
+        "/dev/sdb": ("ext4 my photos",),
+        "/dev/sdc": ("encrypted data",),
+        "/dev/sdd": ("unknown data",),
+        "/dev/sde": ("unknown data",),
+    }
+
+
+def test_names_a_volume_group_by_its_newest_metadata(machine):
+    machine.add_program("blkid", "echo TYPE=LVM2_member")
+    version = b'\0%b {\nid = "x"\nseqno = %d\n\nphysical_volumes {\n}\n}\n'
+    add(machine, "sda", version % (b"data", 10) + version % (b"pve", 9))
+    add(machine, "sdb", version % (b"ceph-67f6a633", 2))
+    assert inspect(machine) == {"/dev/sda": ("volume group data",), "/dev/sdb": ("a Ceph OSD",)}
+
+
+def test_waits_for_a_disk_whose_controller_still_starts(machine):
+    add(machine, "nvme0n1")
+    (machine.root / "sys/block/nvme0n1").rename(machine.root / "tmp/late")
+    (machine.root / "sys/class/nvme/nvme0").mkdir(parents=True)
+    (machine.root / "sys/class/nvme/nvme0/state").write_text("connecting\n")
+    appear = "mv /tmp/late /sys/block/nvme0n1; echo live >/sys/class/nvme/nvme0/state"
+    assert inspect(machine, f"[ $((clock += 1)) != 20 ] || {{ {appear}; }}") == {"/dev/nvme0n1": ()}
