@@ -56,6 +56,7 @@ smartctl smartmontools
 mkfs.ext4 e2fsprogs
 openssl openssl
 nvme nvme-cli
+efibootmgr efibootmgr
 grub-mkimage grub-common"
 
 works() { "$1" -I -c 'import sys, ensurepip; sys.exit(sys.version_info < (3, 11))' 2>/dev/null; }

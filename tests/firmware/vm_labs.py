@@ -23,7 +23,7 @@ def missing() -> list[str]:
     """The missing requirements of this machine."""
     programs = (
         *("ip", "qemu-system-x86_64", "qemu-system-aarch64", "dnsmasq", "xorriso", "sshd", "busybox"),
-        *("mkfs.ext4", "openssl", "memtester", "smartctl"),
+        *("mkfs.ext4", "openssl", "memtester", "smartctl", "efibootmgr"),
     )
     path = f"{os.environ['PATH']}:/usr/sbin:/sbin"
     lacks = [program for program in programs if shutil.which(program, path=path) is None]

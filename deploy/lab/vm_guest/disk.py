@@ -1,8 +1,9 @@
 """Creates a disk that UEFI and BIOS can boot: an MBR, a small FAT partition for UEFI, and ext4.
 
-Uses mkfs.ext4 of this computer and mkdosfs of busybox.
+Uses mkfs.ext4 and efibootmgr of this computer and mkdosfs of busybox.
 """
 
+import os
 import struct
 import subprocess
 import uuid
@@ -52,7 +53,8 @@ class Layout:
             struct.pack("<B3sB3sII", 0, b"\xfe\xff\xff", kind, b"\xfe\xff\xff", first, count)
             for kind, first, count in self.partitions
         )
-        return boot_sector[:440].ljust(446, b"\0") + table.ljust(64, b"\0") + b"\x55\xaa"
+        signature = os.urandom(4)  # UEFI boot entries find the disk by it
+        return (boot_sector[:440] + signature).ljust(446, b"\0") + table.ljust(64, b"\0") + b"\x55\xaa"
 
 
 def wipe(device: Path, size: int) -> None:
@@ -90,6 +92,9 @@ async def partition(device: Path, layout: Layout, grub: Path) -> str:
         config = files / "EFI/debian/grub.cfg"
         config.parent.mkdir()
         config.write_text(SIGNED_GRUB_CONFIG.format(identity=identity))
+    if await trio.Path("/sys/firmware/efi").exists():
+        # Like grub-install, this makes the new entry the first in the boot order.
+        await run("efibootmgr", "-c", "-d", device, "-L", "proxmox", "-l", r"\EFI\proxmox\shimx64.efi")
     return identity
 
 

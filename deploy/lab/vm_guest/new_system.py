@@ -83,5 +83,7 @@ def write_system(
     for name in ("vmlinuz", "initrd.img"):
         shutil.copyfile(kernel / name, root / "boot" / name)
     write_file(root / "usr/local/bin/update-grub", _UPDATE_GRUB.replace("@UUID@", disk_id), 0o755)
+    # The firmware is real, so the simulator must not replace this program.
+    (root / "usr/local/bin/efibootmgr").symlink_to("/bin/efibootmgr")
     write_file(root / FRESH, "")
     return machine_id

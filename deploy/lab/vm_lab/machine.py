@@ -68,6 +68,8 @@ class VirtualMachine:
     """The cluster that the installed system joins."""
     more_disks: Sequence[tuple[Path, str]] = ()
     """Files, and the devices of QEMU for them, like `nvme,serial=X1`."""
+    force_boot_order: bool = True
+    """QEMU puts the network first at each start. Without this, UEFI uses the order that it has stored."""
     process: trio.Process | None = field(default=None)
 
     @property
@@ -112,7 +114,8 @@ class VirtualMachine:
                     shutil.copy(source, self.directory / name)
 
     def _command(self, root: Path) -> list[str]:
-        nic = f"virtio-net-pci,netdev=lan,mac={self.mac},bootindex=0"
+        first, second = (",bootindex=0", ",bootindex=1") if self.force_boot_order else ("", "")
+        nic = f"virtio-net-pci,netdev=lan,mac={self.mac}{first}"
         program, inside = "qemu-system-x86_64", self._inside(root)
         if self.firmware is Firmware.ARM64:
             program, inside = "qemu-system-aarch64", ARM64_MACHINE
@@ -126,7 +129,7 @@ class VirtualMachine:
             # Without a ROM, OVMF uses its own network stack. The ROM has iPXE.
             *("-device", nic if self.firmware is Firmware.BIOS else f"{nic},romfile="),
             *("-drive", f"if=none,id=disk,format=raw,cache=unsafe,file={self.directory / 'disk.img'}"),
-            *("-device", "virtio-blk-pci,drive=disk,serial=PROVD-DISK,bootindex=1"),
+            *("-device", f"virtio-blk-pci,drive=disk,serial=PROVD-DISK{second}"),
             *self._more_disks(),
             *self._firmware_arguments(),
             *inside,

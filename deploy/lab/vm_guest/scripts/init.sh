@@ -86,5 +86,6 @@ for module in /modules/*; do
     # provd's live system may have loaded it.
     [ -e "/sys/module/${name%.ko}" ] || insmod "$module" || echo "init: cannot load $module"
 done
+[ ! -d /sys/firmware/efi ] || mount -t efivarfs efivarfs /sys/firmware/efi/efivars
 name_links
 . /stage
