@@ -22,6 +22,7 @@ from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.ssh.member_keys import MemberKeys
 from provd.cluster.ssh.temporary_key import TemporaryKeys
+from provd.cluster.status.member_machines import MemberMachines
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.config.provisioning import Config, read_credential
 from provd.config.server_types import ServerTypes
@@ -123,6 +124,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         deadlines, membership_lock = HostDeadlines(config, server_types, fleet), MembershipLock(fleet)
         member_keys = MemberKeys(fleet, config.ssh.port)
         admin = ClusterAdmin(connection, member_keys, config.ssh, access)
+        member_machines = MemberMachines(store, connection, admin)
         leave, join = ClusterLeave(membership_lock, admin), ClusterJoin(membership_lock, admin)
         create = ClusterCreation(access, membership_lock, admin)
         profiles, old_system = HostProfiles(server_types), OldSystem(admin, seal)
@@ -199,6 +201,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     access=access,
                     protection=protection,
                     power=power,
+                    members=member_machines,
                 ),
                 passwords=passwords,
                 operations=operations,
@@ -207,7 +210,13 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             tool_access = ToolAccess(config.server.image_url, image_jobs.library.tools, store, seal)
             tool_starter = ToolStarter(fleet, tool_access, power)
             decommission_starter = DecommissionStarter(
-                fleet, access, connection, passwords, operations, drain=config.proxmox.drain
+                fleet,
+                access,
+                connection,
+                passwords,
+                operations,
+                rebuild_starter.preflight,
+                drain=config.proxmox.drain,
             )
             disk_reports = DiskReports(
                 fleet, deadlines, lambda host: plan_or_reason(config, server_types.of(host), host)
@@ -223,6 +232,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 mac_of=boot.mac_of,
                 other_sender=boot.other_sender,
                 clock_difference=connection.clock_difference,
+                members=member_machines,
                 disks=disk_reports,
             )
             yield Parts(
@@ -248,7 +258,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 wipe_starter=WipeStarter(
                     fleet=fleet,
                     protection=protection,
-                    decommission_starter=decommission_starter,
+                    preflight=rebuild_starter.preflight,
                     operations=operations,
                     installer_access=installer_access,
                 ),
@@ -256,7 +266,10 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 old_system=old_system,
                 passwords=passwords,
                 cluster_connection=connection,
-                cluster_monitor=ClusterMonitor(access, config.ssh, connection, member_keys, fleet),
+                cluster_monitor=ClusterMonitor(
+                    access, config.ssh, connection, member_keys, fleet, member_machines.learn
+                ),
+                member_machines=member_machines,
                 cluster_access=access,
                 boot_scripts=BootScripts(
                     config, server_types, fleet, tool_starter, installer_access, trail.heard, disk_reports

@@ -30,7 +30,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import ClusterFailed, NotFound
 from provd.domain.text.secrets import Secret
-from provd.store.cluster import departures, members
+from provd.store.cluster import departures, member_machines, members
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, Store, now
 from provd.store.host_changes import Fleet
@@ -217,13 +217,16 @@ class ClusterConnection:
         self._joined[address] = now()
 
     async def forget(self, name: str) -> None:
-        """Forget a member with its SSH host key. Raises `NotFound`.
+        """Forget a member with its machine and SSH host key. Raises `NotFound`.
 
         The configured member only loses its host key, because it identifies the cluster.
         """
         known = self._store.read(members.everyone)
         one = next((one for one in known if one.name.lower() == name.lower()), None)
+        had_machine = await self._store.write(lambda db: member_machines.forget(db, name))
         if one is None:
+            if had_machine:
+                return
             names = ", ".join(one.name for one in known) or "none"
             raise NotFound(f"provd knows no member {name}; known members: {names}")
 

@@ -17,7 +17,7 @@ from provd.operations.rebuild import RebuildRequest, RebuildStarter, check_selec
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport, run_checks
 from provd.store import operations
-from provd.store.cluster import created_cluster, members, renewals
+from provd.store.cluster import created_cluster, member_machines, members, renewals
 from provd.store.host_changes import Change, Fleet
 
 WRITE_SECONDS = 20
@@ -103,6 +103,7 @@ class ClusterCreator:
             if waiting:
                 raise Conflict(f"cancel the operations of these hosts first: {waiting}")
             created_cluster.forget(change.db)
+            member_machines.retire(change.db)
             renewals.end(change.db, change.at)  # it would go on with the next cluster
             members.forget(change.db, [one.name for one in members.everyone(change.db)])
             if row.exists:

@@ -19,15 +19,18 @@ from provd.cluster.operation_context import OperationContext
 from provd.cluster.status.survey import read_cluster
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import Node, Survey
+from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed, Conflict, InventoryFailed
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import Departure, Guests, Kind, Operation, OperationOptions
+from provd.domain.operations import Departure, Guests, Kind, Operation, OperationOptions, Safeguards
 from provd.domain.text.secrets import Secret
 from provd.operations.runner import Operations
 from provd.operations.wipe import DiskWipe, check_can_go, known_disks
+from provd.preflight.checks.membership import other_member
+from provd.preflight.collect import Preflight
 from provd.preflight.protection import Protection
 from provd.store import hosts
-from provd.store.cluster import departures
+from provd.store.cluster import departures, member_machines, safeguards
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import wipes
 
@@ -50,6 +53,7 @@ class Decommission:
         check_can_go(host, self.protection)
         if options.member is not None:
             departures.put(change.db, operation.id, Departure.of(options.member, options))
+            safeguards.put(change.db, operation.id, options.safeguards)
         if options.disks is not None:
             self.disk_wipe.prepare(change, host, operation, options)
         change.note(
@@ -111,6 +115,7 @@ class DecommissionStarter:
         connection: ClusterConnection,
         passwords: ClusterPasswords,
         operations: Operations,
+        preflight: Preflight,
         *,
         drain: bool,
     ) -> None:
@@ -119,6 +124,7 @@ class DecommissionStarter:
         self._connection = connection
         self._passwords = passwords
         self._operations = operations
+        self._preflight = preflight
         self._drain = drain
 
     async def is_member(self, host: Host) -> bool:
@@ -137,14 +143,31 @@ class DecommissionStarter:
         """
         host = self._fleet.host(host_id)
         member = await self.find_member(host, password)
+        if member is not None or wipe:
+            self._check_machine(host, await self._preflight.look_up(host, password), wipe=wipe)
         disks = self._fleet.store.read(lambda db: known_disks(db, host.id)) if wipe else None
-        options = OperationOptions(member=member, drain=self._drain, disks=disks)
+        wanted = Safeguards(no_guests=wipe or (member is not None and member.online))
+        options = OperationOptions(member=member, drain=self._drain, disks=disks, safeguards=wanted)
         if member is not None and await self._must_move_guests(host, member, password, wipe=wipe):
             options = evolve(options, drain=True, guests=Guests.MOVE)
         operation = await self._operations.start(host_id, Kind.DECOMMISSION, by, options)
         if password is not None:
             self._passwords.give(operation.id, password)
         return operation
+
+    def _check_machine(self, host: Host, lookup: Lookup, *, wipe: bool) -> None:
+        """Raises `Conflict` if the name of the host and its MAC address may mean two machines."""
+        if isinstance(lookup.survey, str):
+            raise ClusterFailed(lookup.survey)
+        other = other_member(host.hostname, lookup)
+        if other is not None and (other.blocks if wipe else other.final):
+            raise Conflict(f"{other.message} {other.advice}")
+        for one in self._fleet.store.read(member_machines.current) if wipe else ():
+            if one.is_called(host.hostname) and one.machine.links and not one.machine.has(host.mac):
+                raise Conflict(
+                    f"{one} has no network card {host.mac}, so provd would erase another machine. Remove it "
+                    "without erasing its disks, or register it with its own MAC address"
+                )
 
     async def _must_move_guests(
         self, host: Host, member: Node, password: Secret | None, *, wipe: bool

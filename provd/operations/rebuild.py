@@ -62,7 +62,7 @@ from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
 from provd.progress.deadlines import HostDeadlines
 from provd.store import activity, hosts, images, operations
-from provd.store.cluster import created_cluster, departures, rejoins, safeguards
+from provd.store.cluster import created_cluster, departures, member_machines, rejoins, safeguards
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import disk_selections, identities
@@ -291,6 +291,7 @@ class Rebuild:
         created_cluster.finish(change.db, host.id)
         rejoins.forget(change.db, host.id)
         identities.update(change.db, host.id, HostIdentity.after_success)
+        member_machines.after_erasing(change.db, host, joined=joined)
         inventory_outbox.put(change, self.config.infrastructure, host, operation)
 
     def on_resume(self, change: Change, host: Host) -> None:

@@ -6,7 +6,8 @@ from attrs import Factory, evolve, frozen
 
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
-from provd.domain.activity import Event, NewActivity
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.cluster.recognition import recognize
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, parse_hostname, parse_reason
 from provd.domain.lifecycle import BOOTS, Boots
@@ -15,6 +16,8 @@ from provd.installer.plan import make_plan
 from provd.netboot.power.passwords import PowerPasswords, without_passwords
 from provd.operations.allocator import Allocator
 from provd.store import hosts, operations
+from provd.store.cluster import member_machines
+from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import identities
 
@@ -26,7 +29,7 @@ class HostDefinition:
     mac: Mac
     server_type: str
     hostname: Annotated[str, parse_hostname] | None = None
-    """Default: the prefix of the server type with the next free number."""
+    """Default: its name in the cluster, or the prefix of the server type with the next free number."""
     serial: Annotated[Identity, parse_label] | None = None
     """The machine's serial number or UUID."""
     protected: Annotated[str, parse_reason, str] | None = None
@@ -50,7 +53,7 @@ class HostRegistry:
     def add(self, change: Change, wanted: HostDefinition, by: str, allocator: Allocator) -> Host:
         """Raises `Invalid` if the host could not be installed, and `Conflict` if MAC or name are in use."""
         server_type = self._server_type(wanted.server_type)
-        name = wanted.hostname or allocator.hostname(server_type.hostname_prefix)
+        name = _fixed_name(change.db, wanted) or allocator.hostname(server_type.hostname_prefix)
         label = hosts.label_seen(change.db, wanted.mac)
         options = without_passwords(wanted.options)
         if options.address is None and server_type.addresses is not None:
@@ -62,10 +65,14 @@ class HostRegistry:
             identities.put(change.db, host.id, HostIdentity(known=wanted.serial, confirmed=True))
         elif label:  # reported by the machine itself, so somebody has to confirm it
             identities.put(change.db, host.id, HostIdentity(known=parse_label(label)))
+        found, doubt = member_machines.of_host(change.db, host), ""
+        if found is not None and not found.member.is_called(name):
+            doubt = f". It may be {found.member}: both have {found.evidence}"
         change.note(
             NewActivity(
                 event=Event.HOST_REGISTERED,
-                message=f"{name} registered by {by}: {wanted.mac}, {server_type.display_name}",
+                message=f"{name} registered by {by}: {wanted.mac}, {server_type.display_name}{doubt}",
+                level=Level.WARNING if doubt else Level.INFO,
                 host_id=host.id,
             )
         )
@@ -227,3 +234,15 @@ class HostRegistry:
             hosts.remove(change.db, host_id)
 
         await self._fleet.change(write)
+
+
+def _fixed_name(db: Db, wanted: HostDefinition) -> str | None:
+    """The name that the operator or the cluster has given the machine. Raises `Conflict` if they differ."""
+    found = recognize(member_machines.current(db), wanted.hostname or "", wanted.mac, None, ())
+    if found is None:
+        return wanted.hostname
+    if wanted.hostname is not None and not found.member.is_called(wanted.hostname):
+        raise Conflict(
+            f"{wanted.mac} is a network card of {found.member}: register it as {found.member.name}"
+        )
+    return wanted.hostname or parse_hostname(found.member.name)

@@ -2,20 +2,22 @@
 
 from collections.abc import Collection
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.activity import Event, NewActivity
-from provd.domain.checks import Check, impossible, ok, unknown, warning
-from provd.domain.errors import ClusterFailed, Conflict, Invalid
+from provd.domain.checks import Check, Result, impossible, ok, unknown, warning
+from provd.domain.cluster.recognition import Lookup
+from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.machines.wipe import DiskState, WipedDisk, choose
 from provd.domain.operations import Kind, Operation, OperationOptions
 from provd.domain.text.secrets import Secret
 from provd.domain.text.wording import capitalized
 from provd.images.installer_access import InstallerAccess
-from provd.operations.decommission import DecommissionStarter
 from provd.operations.runner import Operations
 from provd.operations.wipe import known_disks
+from provd.preflight.checks.membership import other_member
+from provd.preflight.collect import Preflight
 from provd.preflight.preflight import PreflightReport
 from provd.preflight.protection import Protection
 from provd.store import operations
@@ -39,7 +41,7 @@ class WipeRequest:
 class WipeStarter:
     fleet: Fleet
     protection: Protection
-    decommission_starter: DecommissionStarter
+    preflight: Preflight
     operations: Operations
     installer_access: InstallerAccess
 
@@ -48,7 +50,7 @@ class WipeStarter:
     ) -> tuple[PreflightReport, tuple[WipedDisk, ...]]:
         """The checks, and the disks that the machine is known to have. Changes nothing."""
         host = self.fleet.host(host_id)
-        cluster = await self._check_cluster(host, password)
+        cluster = _check_cluster(host, await self.preflight.look_up(host, password))
         disks = self.fleet.store.read(lambda db: known_disks(db, host.id))
         checks = (self._check_free(host), self._check_live_system(), cluster, _check_disks(disks))
         return PreflightReport(
@@ -104,24 +106,22 @@ class WipeStarter:
             )
         return ok("live system", "The machine can boot the live system, which erases the disks.")
 
-    async def _check_cluster(self, host: Host, password: Secret | None) -> Check:
-        try:
-            member = await self.decommission_starter.find_member(host, password)
-        except ClusterFailed as exc:
-            return unknown(
-                "cluster",
-                f"provd cannot check whether {host.hostname} is a cluster member.",
-                str(exc),
-                "Run `provd cluster check`.",
-            )
-        if member is None:
-            return ok("cluster", f"{host.hostname} is not a cluster member.")
+
+def _check_cluster(host: Host, lookup: Lookup) -> Check:
+    survey, other = lookup.survey, other_member(host.hostname, lookup)
+    if lookup.node(host.hostname) is not None:
         return impossible(
             "cluster",
             f"{host.hostname} is a cluster member.",
             advice=f"Press “Remove…” on its page, and type {host.hostname} there to erase its disks too. Or "
             f"run `provd host remove {host.hostname} --cluster remove --wipe`.",
         )
+    if other is not None and other.result is not Result.OK:
+        return evolve(other, name="cluster")
+    if isinstance(survey, str):
+        message = f"provd cannot check whether {host.hostname} is a cluster member."
+        return unknown("cluster", message, survey, "Run `provd cluster check`.")
+    return ok("cluster", f"{host.hostname} is not a cluster member.")
 
 
 def _check_name(hostname: str, typed: str) -> None:

@@ -25,7 +25,7 @@ from provd.preflight.protection import Protection
 from provd.progress.deadlines import HostDeadlines
 from provd.progress.timeline import MILESTONES
 from provd.store import operations
-from provd.store.cluster import rejoins
+from provd.store.cluster import member_machines, rejoins
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import hardware, wipes
@@ -62,6 +62,9 @@ class DiskWipe:
         await self._boot(context)
         await self._decide(context)
         await self._erase(context)
+        if not self._wipe(context).in_state(DiskState.KEPT):
+            host = context.host
+            await self.fleet.change(lambda change: member_machines.after_erasing(change.db, host))
 
     def on_resume(self, change: Change, host: Host) -> None:
         operation = operations.active_on(change.db, host.id)

@@ -10,10 +10,12 @@ from attrs import evolve
 from provd.cluster.access import ClusterAccess
 from provd.cluster.api.member import LoginRefused
 from provd.cluster.status.machine import Machine
+from provd.cluster.status.member_machines import MemberMachines
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.migration import NO_GUESTS, Migrations
+from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.boot_mode import BootMode
@@ -64,6 +66,7 @@ class Preflight:
         access: ClusterAccess,
         protection: Protection,
         power: PowerControl,
+        members: MemberMachines,
         boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
     ) -> None:
         self._config = config
@@ -75,6 +78,7 @@ class Preflight:
         self._access = access
         self._protection = protection
         self._power = power
+        self._members = members
         self._boot_mode = boot_mode
 
     async def collect(
@@ -94,7 +98,8 @@ class Preflight:
         """
         host = self._store.read(lambda db: hosts.get(db, host_id))
         changing = self._store.read(departures.changing)
-        survey = await self._ask(host, password)
+        lookup = await self.look_up(host, password)
+        survey = lookup.survey
         still_member = False
         if self._server_types.is_standalone(host):
             cluster = survey.cluster if isinstance(survey, Survey) else None
@@ -113,6 +118,7 @@ class Preflight:
             machine=machine.identity if machine is not None else None,
             contents=machine.contents if machine is not None else {},
             backups=machine.backups if machine is not None else 0,
+            lookup=lookup,
             still_member=still_member,
             power=await self._find_power(host),
             restart_guests=restart_guests,
@@ -120,6 +126,10 @@ class Preflight:
             away=facts.away | changing,  # a change that ended meanwhile may still show in the response
             new_cluster=new_cluster,
         )
+
+    async def look_up(self, host: Host, password: Secret | None) -> Lookup:
+        """Ask the cluster, and search the machine of `host` among its members."""
+        return await self._members.look_up(host, await self._ask(host, password), password)
 
     def _facts(
         self,

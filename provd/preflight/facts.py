@@ -4,12 +4,13 @@ from collections.abc import Collection, Mapping, Sequence
 from datetime import datetime
 from types import MappingProxyType
 
-from attrs import evolve, frozen
+from attrs import Factory, evolve, frozen
 
 from provd.config.server_types import ServerType
 from provd.domain.checks import Check, unknown
 from provd.domain.cluster.cluster import Cluster, Guest, Node, Survey
 from provd.domain.cluster.migration import NO_GUESTS, Migrations
+from provd.domain.cluster.recognition import Lookup
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import Host, IPAddress
@@ -74,6 +75,8 @@ class Facts:
     others: tuple[OtherHost, ...]
     survey: Survey | str | None
     """Or the reason why there is none. None: the host joins no cluster, or a new one."""
+    lookup: Lookup = Factory(Lookup)
+    """Which member its machine is, whatever the host is called."""
     still_member: bool = False
     """The cluster lists the host, although its options keep it out."""
     machine: Identity | None = None

@@ -8,7 +8,7 @@ from attrs import frozen
 from provd.domain.checks import Check, Result, most_urgent_first
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId
-from provd.preflight.checks import ceph, cluster, disks, identity, installation, quorum, workload
+from provd.preflight.checks import ceph, cluster, disks, identity, installation, membership, quorum, workload
 from provd.preflight.facts import Facts
 
 CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
@@ -17,6 +17,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     # Is it the right machine, and what is lost?
     disks.disks,
     identity.name,
+    membership.machine,
     workload.guests,
     workload.own_guest,
     workload.ha,

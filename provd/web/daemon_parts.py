@@ -8,6 +8,7 @@ from provd.cluster.access import ClusterAccess
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.cluster.membership_lock import MembershipLock
+from provd.cluster.status.member_machines import MemberMachines
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
@@ -67,6 +68,7 @@ class Parts:
     old_system: OldSystem
     passwords: ClusterPasswords
     cluster_connection: ClusterConnection
+    member_machines: MemberMachines
     cluster_monitor: ClusterMonitor
     cluster_access: ClusterAccess
     boot_scripts: BootScripts

@@ -246,6 +246,7 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
         parts.cluster_access,
         parts.protection,
         parts.power,
+        parts.member_machines,
     )
     report = run_checks(await preflight.collect(host.id))
     assert [check.name for check in report.blockers] == ["cluster"]

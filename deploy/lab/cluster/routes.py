@@ -8,7 +8,7 @@ from typing import Any
 
 from attrs import frozen
 
-from deploy.lab.cluster import api_access, api_config, api_resources, api_status, web_shell
+from deploy.lab.cluster import api_access, api_config, api_node, api_resources, api_status, web_shell
 from deploy.lab.cluster.request import Request, View
 from deploy.lab.cluster.tickets import ROOT, ApiError, Caller, authenticate, token_in
 
@@ -61,6 +61,9 @@ ROUTES = (
     route("GET", f"{NODE}/version", "any", api_status.version),
     route("GET", f"{NODE}/disks/list", "Sys.Audit", api_status.disks),
     route("GET", f"{NODE}/ceph/(?P<kind>mon|mgr|mds|osd)", "Sys.Audit", api_resources.ceph_services),
+    route("GET", f"{NODE}/network", "any", api_node.network),
+    route("GET", f"{NODE}/report", "Sys.Audit", api_node.report),
+    route("GET", f"{NODE}/storage/local/content", "Datastore.Audit", api_node.backups),
     route("POST", f"{NODE}/termproxy", "Sys.Console", web_shell.termproxy),
     route("GET", f"{NODE}/vncwebsocket", "Sys.Console", web_shell.vncwebsocket),
     route("GET", f"{NODE}/certificates/info", "any", api_status.certificate_info),

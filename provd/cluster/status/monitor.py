@@ -1,6 +1,6 @@
 """Checks the cluster every few minutes, keeps the last result, and reports changes in the activity log."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from datetime import datetime
 from typing import Annotated, TypedDict
 
@@ -65,7 +65,10 @@ class ClusterMonitor:
         connection: ClusterConnection,
         keys: MemberKeys,
         fleet: Fleet,
+        learn: Callable[[Cluster], Awaitable[object]] | None = None,
     ) -> None:
+        """`learn` is called after each periodic check."""
+        self._learn = learn
         self.last: ClusterSnapshot | None = None
         self.lock = trio.Lock()
         """Held during each check."""
@@ -108,7 +111,10 @@ class ClusterMonitor:
         failures = 0
         while True:
             if not self.busy:
-                failures = 0 if (await self.look()).complete else failures + 1
+                snapshot = await self.look()
+                failures = 0 if snapshot.complete else failures + 1
+                if self._learn and snapshot.survey is not None and snapshot.survey.cluster is not None:
+                    await self._learn(snapshot.survey.cluster)
             with trio.move_on_after(min(retry_delay(failures), EVERY) if failures else EVERY):
                 await self._members_changed()
 

@@ -140,10 +140,11 @@ def compare(known: Identity | None, seen: Identity) -> Match:
     if known.uuid and seen.uuid and _in_one_order(known.uuid) != _in_one_order(seen.uuid):
         return Match.OTHER
     known_serials, seen_serials = set(map(_plain, known.serials)), set(map(_plain, seen.serials))
-    if known_serials and seen_serials and not known_serials & seen_serials:
+    # Machines of one model can share the serial number of a part, so a common one outweighs no other.
+    if known_serials - seen_serials and seen_serials - known_serials:
         return Match.OTHER
     if known_serials:
-        repeated = bool(seen_serials)
+        repeated = known_serials <= seen_serials or bool(seen_serials and known.uuid and seen.uuid)
     elif known.uuid:
         repeated = bool(seen.uuid)
     else:

@@ -2,11 +2,14 @@
 
 from collections.abc import Callable, Collection
 
+from provd.cluster.status.member_machines import MemberMachines
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.cluster.recognition import recognize
 from provd.domain.errors import MachineRefused
 from provd.domain.hosts import Host, Mac
 from provd.domain.machines.identity import HostIdentity, Identity, Match, compare
 from provd.store import hosts
+from provd.store.cluster import member_machines
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import identities
 from provd.store.operations import ServedAnswer
@@ -15,11 +18,18 @@ from provd.system.rate_limit import RateLimit
 
 
 class MachineIdentity:
-    def __init__(self, fleet: Fleet, public_url: str, other_sender: Callable[[str, Mac], Mac | None]) -> None:
+    def __init__(
+        self,
+        fleet: Fleet,
+        public_url: str,
+        other_sender: Callable[[str, Mac], Mac | None],
+        members: MemberMachines,
+    ) -> None:
         """`other_sender` returns the MAC that uses an address, if that is certainly not the given one."""
         self._fleet = fleet
         self._public_url = public_url
         self._other_sender = other_sender
+        self._members = members
         self._alarms = RateLimit(burst=5, seconds=60)
         """Limits the activity rows, because machines can cause any number of them."""
 
@@ -35,11 +45,42 @@ class MachineIdentity:
         owners = self._fleet.store.read(lambda db: hosts.find_by_mac(db, [sender]))
         return sender if sender not in links or any(owner.id != host.id for owner in owners) else None
 
+    async def check_no_member(self, host: Host, machine: Identity, address: str) -> None:
+        """Raises `MachineRefused` if the machine is a cluster member that the checks did not expect.
+
+        Only now does provd see all of its cards and serial numbers.
+        """
+        read = self._fleet.store.read
+        found = recognize(read(member_machines.everyone), host.hostname, host.mac, machine, [address])
+        if found is None:
+            return
+        member = found.member
+        if member.former:  # If the checks have found it too, an operator has overridden them.
+            expected = read(lambda db: member_machines.of_host(db, host))
+            if expected is not None and expected.member == member:
+                return
+        elif member.is_called(host.hostname) or await self._members.is_running(member):
+            return
+        problem = f"is {member}: both have {found.evidence}"
+        if self._alarms.allows(host.id):
+            proof = f"run `provd cluster forget {member.name}`" if member.former else f"start {member.name}"
+            await self._fleet.note(
+                NewActivity(
+                    event=Event.HOST_OTHER_MACHINE,
+                    message=f"The machine at {address} {problem}. Nothing was erased. Cancel this operation. "
+                    f"If it is another machine, {proof} and try again",
+                    level=Level.WARNING,
+                    host_id=host.id,
+                )
+            )
+        raise MachineRefused(problem)
+
     async def check_known(self, host: Host, machine: Identity, address: str) -> None:
         """A known host is not erased if its MAC now belongs to another machine, unless an operator agrees.
 
         Raises `MachineRefused`.
         """
+        await self.check_no_member(host, machine, address)
         identity = self._fleet.store.read(lambda db: identities.get(db, host.id))
         known = identity.known
         if known is None or compare(known, machine) is not Match.OTHER:

@@ -18,6 +18,7 @@ import trio
 from attrs import evolve
 
 from provd.cluster.ssh.temporary_key import KEY_LIVES
+from provd.cluster.status.member_machines import MemberMachines
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
 from provd.deprecated.running_operations import answer_token
@@ -86,6 +87,7 @@ class InstallerRequests:
         mac_of: Callable[[str], Mac | None],
         other_sender: Callable[[str, Mac], Mac | None],
         clock_difference: Callable[[], Awaitable[timedelta | None]],
+        members: MemberMachines,
         disks: DiskReports,
     ) -> None:
         """`mac_of` returns the MAC that uses an address, if known. `clock_difference` asks the cluster."""
@@ -100,7 +102,7 @@ class InstallerRequests:
         self._clock_difference = clock_difference
         self._refusals = RateLimit(burst=5, seconds=60)
         """Limits the activity rows, because machines can cause any number of them."""
-        self.identity = MachineIdentity(fleet, config.server.public_url, other_sender)
+        self.identity = MachineIdentity(fleet, config.server.public_url, other_sender, members)
         self.disks = disks
         self._parsers = trio.CapacityLimiter(1)
 

@@ -72,6 +72,7 @@ class WipeReports:
             if not same or any(disk.started_at for disk in wipe.disks):
                 raise MachineRefused("it was told to erase its disks, or had other disks then")
             return order(wipe)
+        await self.identity.check_no_member(host, info.identity, address)
         try:
             await self.check_clock()
         except MachineRefused:  # all operations are paused now

@@ -147,6 +147,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def register_host(body: HostDefinition) -> Created[HostView]:
         """Register a host."""
+        await parts.member_machines.refresh()
         host = await parts.host_registry.register(body, g.actor)
         return Created(one_host(parts, host), f"/api/hosts/{host.id}")
 

@@ -49,4 +49,9 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
     await bare.call("DELETE", "/api/cluster/create?name=homelab", expect=204)
     assert set(bare.member_states().values()) == {True}
     assert (await bare.call("GET", "/api/cluster"))["remembered"] == []
-    await bare.call("POST", "/api/cluster/create?dry_run=true", {**request, "name": "another"})
+    another = {**request, "name": "another"}
+    refused = await bare.call("POST", "/api/cluster/create", another, expect=409)
+    assert "nuc1 was last seen as the member nuc1" in refused["detail"]
+    await bare.call("DELETE", "/api/cluster/members/nuc1", expect=204)
+    checked = await bare.call("POST", "/api/cluster/create?dry_run=true", another)
+    assert [host["verdict"] == "blocked" for host in checked["hosts"]] == [False, True, True]

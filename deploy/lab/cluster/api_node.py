@@ -1,0 +1,43 @@
+"""What the API of a node says about its own machine (pve-manager 9.2)."""
+
+from pathlib import Path
+from typing import Any
+
+from deploy.lab.cluster.request import Request
+
+
+def network(request: Request) -> Any:
+    """Proxmox VE 8 has no alternative names."""
+    is_new = request.state.release.has_ha_rules
+    return [
+        {"iface": name, "type": "eth", "exists": 1}
+        | ({"altnames": [f"enx{mac.replace(':', '')}"]} if is_new else {})
+        for name, mac in _cards(request).items()
+    ]
+
+
+def report(request: Request) -> Any:
+    return "# ip -details -statistics address\n" + "".join(
+        f"{number}: {name}: <BROADCAST,MULTICAST,UP> mtu 1500\n    link/ether {mac} brd ff:ff:ff:ff:ff:ff\n"
+        for number, (name, mac) in enumerate(_cards(request).items(), 2)
+    )
+
+
+def backups(request: Request) -> Any:
+    """Those in the storage `local`. An auditor gets an empty list."""
+    if not request.caller.may("VM.Backup"):
+        return []
+    found = _files(request, "var/lib/vz/dump/vzdump-*.zst")
+    return [{"volid": f"local:backup/{file.name}", "content": "backup"} for file in found]
+
+
+def _cards(request: Request) -> dict[str, str]:
+    """A member without a simulated machine has one card."""
+    cards = (device.parent for device in _files(request, "sys/class/net/*/device"))
+    found = {card.name: (card / "address").read_text().strip() for card in cards}
+    return found or {"eno1": f"02:00:00:00:ee:{request.state.nodes[request.arguments['node']].nodeid:02x}"}
+
+
+def _files(request: Request, pattern: str) -> list[Path]:
+    root = request.state.nodes[request.arguments["node"]].root
+    return sorted(Path(root).glob(pattern)) if root else []

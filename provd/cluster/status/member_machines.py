@@ -1,0 +1,126 @@
+"""Learns which machines the members of the cluster are, so that none is erased under another name."""
+
+from collections.abc import Mapping
+from contextlib import suppress
+from datetime import timedelta
+
+import trio
+from attrs import evolve, frozen
+
+from provd.cluster.api.member import check_certificate
+from provd.cluster.changes import ClusterAdmin
+from provd.cluster.connection import ClusterConnection
+from provd.cluster.status.cards import read_cards
+from provd.domain.cluster.cluster import Cluster, Survey
+from provd.domain.cluster.recognition import Lookup, MemberMachine
+from provd.domain.errors import ClusterFailed
+from provd.domain.hosts import Host
+from provd.domain.machines.identity import Identity
+from provd.domain.text.secrets import Secret
+from provd.store import hosts
+from provd.store.cluster import departures, member_machines
+from provd.store.database import Db, Store, now
+from provd.store.machines import identities
+
+READ_SECONDS = 30.0
+"""Time limit for reading all members."""
+REFRESH_SECONDS = 5.0
+"""How long a registration waits for the cluster."""
+PROBE_SECONDS = 5.0
+READ_AGAIN = timedelta(days=1)
+AT_ONCE = 4
+
+
+@frozen(eq=False)
+class MemberMachines:
+    store: Store
+    connection: ClusterConnection
+    admin: ClusterAdmin
+
+    async def look_up(self, host: Host, survey: Survey | str | None, password: Secret | None) -> Lookup:
+        """Search the machine of `host` among the members. `survey` is as in `Lookup`."""
+        unread: Mapping[str, str] = {}
+        if isinstance(survey, Survey) and survey.cluster is not None:
+            unread = await self.learn(survey.cluster, password)
+        elif survey is None and self.store.read(member_machines.current):
+            await self.store.write(member_machines.retire)
+        return Lookup(
+            survey=survey,
+            found=self.store.read(lambda db: member_machines.of_host(db, host)),
+            unread={name: why for name, why in unread.items() if name.lower() != host.hostname.lower()},
+        )
+
+    async def refresh(self) -> None:
+        """Learn what the cluster tells within a short time. The checks report what is missing."""
+        with trio.move_on_after(REFRESH_SECONDS), suppress(ClusterFailed):
+            await self.learn(await self.admin.cluster(None))
+
+    async def learn(self, cluster: Cluster, password: Secret | None = None) -> Mapping[str, str]:
+        """Read new members, and the others once a day. Returns why the cards of some are still unknown."""
+        if self.store.read(lambda db: set(_listed(db, cluster)) != set(member_machines.everyone(db))):
+            await self.store.write(lambda db: member_machines.replace_all(db, _listed(db, cluster)))
+        changing = {name.lower() for name in self.store.read(departures.changing)}
+        reasons: dict[str, str] = {}
+        limit = trio.CapacityLimiter(AT_ONCE)
+
+        async def read(member: MemberMachine) -> None:
+            reasons[member.name] = f"no response within {READ_SECONDS:.0f} s"
+            try:
+                async with limit:
+                    seen = evolve(member, machine=await self._read(member, password), read_at=now())
+            except ClusterFailed as exc:
+                reasons[member.name] = str(exc)
+            else:
+                await self.store.write(lambda db: _update(db, member, seen))
+
+        with trio.move_on_after(READ_SECONDS):
+            async with trio.open_nursery() as nursery:
+                for member in self.store.read(member_machines.current):
+                    node = cluster.node(member.name)
+                    if node is None or member.name.lower() in changing:
+                        continue
+                    if not node.online:
+                        reasons[member.name] = "it is offline"
+                    elif member.read_at is None or now() - member.read_at > READ_AGAIN:
+                        nursery.start_soon(read, member)
+        known = {one.name for one in self.store.read(member_machines.current) if one.machine.links}
+        return {name: reason for name, reason in reasons.items() if name not in known}
+
+    async def is_running(self, member: MemberMachine) -> bool:
+        """Whether its API answers now with its own certificate. Needs no credentials."""
+        known = next((one for one in self.connection.remembered() if member.is_called(one.name)), None)
+        if known is not None and not member.former:
+            with trio.move_on_after(PROBE_SECONDS), suppress(ClusterFailed):
+                await check_certificate(known.address, self.connection.section.api_port, known.fingerprint)
+                return True
+        return False
+
+    async def _read(self, member: MemberMachine, password: Secret | None) -> Identity:
+        """Only SSH has the serial numbers. Raises `ClusterFailed`."""
+        machine = await self.admin.machine_of(member.name)
+        if machine is not None and machine.identity.links:
+            return evolve(machine.identity, disks=())
+        cards = await read_cards(await self.connection.member(password), member.name)
+        is_same = any(member.machine.has(card.mac) for card in cards)
+        return evolve(member.machine if is_same else Identity(), links=cards)
+
+
+def _listed(db: Db, cluster: Cluster) -> list[MemberMachine]:
+    return [
+        one if one.machine.links or one.former else evolve(one, machine=_installed(db, one))
+        for one in member_machines.as_listed(db, cluster)
+    ]
+
+
+def _installed(db: Db, member: MemberMachine) -> Identity:
+    """The machine that provd has installed with the name and address of `member`, if there is one."""
+    for host in hosts.everyone(db):
+        if member.is_called(host.hostname) and str(host.ip) in member.addresses:
+            return identities.get(db, host.id).known or Identity()
+    return Identity()
+
+
+def _update(db: Db, before: MemberMachine, after: MemberMachine) -> None:
+    """The member may have left or been rebuilt while provd read it."""
+    if before in member_machines.current(db):
+        member_machines.put(db, after)
