@@ -70,6 +70,7 @@ from provd.operations.runner import Workflow, open_operations
 from provd.operations.start_wipe import WipeStarter
 from provd.operations.wipe import DiskWipe, WipeWorkflow
 from provd.preflight.collect import Preflight
+from provd.preflight.member_reader import MemberReader
 from provd.preflight.protection import Protection
 from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
@@ -202,6 +203,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     protection=protection,
                     power=power,
                     members=member_machines,
+                    reader=MemberReader(admin, connection),
                 ),
                 passwords=passwords,
                 operations=operations,

@@ -7,6 +7,7 @@ from itertools import count
 from provd.domain.errors import Conflict
 from provd.domain.hosts import AddressPool, HostOptions, IPAddress, StaticAddress
 from provd.store import hosts
+from provd.store.cluster import member_machines
 from provd.store.database import Db
 
 
@@ -37,7 +38,8 @@ class Allocator:
 
     @cached_property
     def _taken_names(self) -> set[str]:
-        return {*hosts.hostnames(self._db), *self._given_names}
+        members = (one.name.lower() for one in member_machines.current(self._db))
+        return {*hosts.hostnames(self._db), *self._given_names, *members}
 
     @cached_property
     def _taken_addresses(self) -> set[IPAddress]:

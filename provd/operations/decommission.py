@@ -18,7 +18,7 @@ from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.operation_context import OperationContext
 from provd.cluster.status.survey import read_cluster
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.cluster.cluster import Node, Survey
+from provd.domain.cluster.cluster import FIELDS, Node, Survey
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed, Conflict, InventoryFailed
 from provd.domain.hosts import Host, HostId
@@ -142,13 +142,19 @@ class DecommissionStarter:
         cannot move its guests.
         """
         host = self._fleet.host(host_id)
-        member = await self.find_member(host, password)
-        if member is not None or wipe:
-            self._check_machine(host, await self._preflight.look_up(host, password), wipe=wipe)
+        lookup = await self._preflight.look_up(host, password)
+        survey, member = lookup.survey, lookup.node(host.hostname)
+        if isinstance(survey, str):
+            raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
+        self._check_machine(host, lookup, wipe=wipe)
         disks = self._fleet.store.read(lambda db: known_disks(db, host.id)) if wipe else None
         wanted = Safeguards(no_guests=wipe or (member is not None and member.online))
         options = OperationOptions(member=member, drain=self._drain, disks=disks, safeguards=wanted)
-        if member is not None and await self._must_move_guests(host, member, password, wipe=wipe):
+        if (
+            survey is not None
+            and member is not None
+            and self._must_move_guests(host, member, survey, wipe=wipe)
+        ):
             options = evolve(options, drain=True, guests=Guests.MOVE)
         operation = await self._operations.start(host_id, Kind.DECOMMISSION, by, options)
         if password is not None:
@@ -157,8 +163,6 @@ class DecommissionStarter:
 
     def _check_machine(self, host: Host, lookup: Lookup, *, wipe: bool) -> None:
         """Raises `Conflict` if the name of the host and its MAC address may mean two machines."""
-        if isinstance(lookup.survey, str):
-            raise ClusterFailed(lookup.survey)
         other = other_member(host.hostname, lookup)
         if other is not None and (other.blocks if wipe else other.final):
             raise Conflict(f"{other.message} {other.advice}")
@@ -169,19 +173,12 @@ class DecommissionStarter:
                     "without erasing its disks, or register it with its own MAC address"
                 )
 
-    async def _must_move_guests(
-        self, host: Host, member: Node, password: Secret | None, *, wipe: bool
-    ) -> bool:
+    def _must_move_guests(self, host: Host, member: Node, survey: Survey, *, wipe: bool) -> bool:
         """Raises `Conflict` if they cannot move, or if Ceph needs the member."""
         if not member.online and not wipe:
             return False
-        survey = await self._connection.survey(password, avoid={member.name})
-        if survey.guests is None:
-            raise ClusterFailed(
-                f"provd could not read the guests of {member.name}: {survey.unseen['guests']}"
-            )
-        _check_no_ceph(survey, member)
-        guests = ", ".join(str(guest.vmid) for guest in survey.guests if guest.node == member.name)
+        _check_can_leave(survey, member)
+        guests = ", ".join(str(guest.vmid) for guest in survey.guests or () if guest.node == member.name)
         if guests and self._access.credentials.key is None:
             raise Conflict(f"{host.hostname} has guests: move {guests} to other members first")
         if guests and not member.online:
@@ -200,7 +197,15 @@ class DecommissionStarter:
         return cluster.node(host.hostname) if cluster is not None else None
 
 
-def _check_no_ceph(survey: Survey, member: Node) -> None:
+def _check_can_leave(survey: Survey, member: Node) -> None:
+    """Raises `Conflict` if it runs Ceph, or if provd could not read what depends on it."""
+    if survey.asked.partition(" ")[0] == member.name:
+        raise Conflict(
+            f"only {member.name} itself responds, and a node cannot remove itself from its cluster"
+        )
+    for field in ("guests", "qdevice_votes"):
+        if field in survey.unseen:
+            raise Conflict(f"provd could not read the cluster's {FIELDS[field]}: {survey.unseen[field]}")
     if survey.runs_ceph(member):
         raise Conflict(f"{member.name} runs Ceph: first remove its OSDs and services from Ceph")
     if reason := survey.why_ceph_is_unknown(member):

@@ -234,7 +234,9 @@ class Rebuild:
             await self.leave.drain(context)
             await self.old_system.stop_ceph(context)
             await self.leave.acquire_lock(
-                context, lambda change: self._offer_installer(change, host, operation)
+                context,
+                lambda change: self._offer_installer(change, host, operation),
+                [self.old_system.ceph_obstacle],
             )
 
         # The installer is offered. The machine restarts, or somebody powers it on.

@@ -24,6 +24,7 @@ from provd.domain.text.secrets import Secret
 from provd.installer.plan import plan_or_reason
 from provd.netboot.power.control import PowerControl
 from provd.preflight.facts import Credentials, ExternalInstaller, Facts, OtherHost
+from provd.preflight.member_reader import MemberReader
 from provd.preflight.protection import Protection
 from provd.profile.apply import HostProfiles
 from provd.store import hosts, images, operations
@@ -67,6 +68,7 @@ class Preflight:
         protection: Protection,
         power: PowerControl,
         members: MemberMachines,
+        reader: MemberReader,
         boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
     ) -> None:
         self._config = config
@@ -79,6 +81,7 @@ class Preflight:
         self._protection = protection
         self._power = power
         self._members = members
+        self._reader = reader
         self._boot_mode = boot_mode
 
     async def collect(
@@ -109,6 +112,10 @@ class Preflight:
         facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain, disks))
         member = facts.member
         machine = await self._machine_of(member.name) if member is not None and member.online else None
+        if member is not None and member.online and facts.credentials.ssh_key:
+            facts = evolve(facts, risks=await self._reader.risks(member.name))
+        elif member is not None and member.online:
+            facts = evolve(facts, listed_backups=await self._reader.backups(member.name, password))
         planned = self._access.created
         if planned is not None and not planned.exists and self._access.joins(host):
             new_cluster = planned.name

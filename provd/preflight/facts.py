@@ -6,6 +6,7 @@ from types import MappingProxyType
 
 from attrs import Factory, evolve, frozen
 
+from provd.cluster.status.risks import Risks
 from provd.config.server_types import ServerType
 from provd.domain.checks import Check, unknown
 from provd.domain.cluster.cluster import Cluster, Guest, Node, Survey
@@ -85,6 +86,10 @@ class Facts:
     """What is on each disk of that member, by its device. Empty: unknown."""
     backups: int = 0
     """How many backups of guests are on its system disk."""
+    listed_backups: int | str | None = None
+    """The same from the API, or why that failed. Only read without an SSH key."""
+    risks: Risks | str | None = None
+    """What that member says, or why provd could not ask it. None: it is offline, or provd has no SSH key."""
     new_cluster: str = ""
     """The name of the cluster that provd creates, until it exists."""
     power: PowerDriver | str | None = None

@@ -8,7 +8,17 @@ from attrs import frozen
 from provd.domain.checks import Check, Result, most_urgent_first
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId
-from provd.preflight.checks import ceph, cluster, disks, identity, installation, membership, quorum, workload
+from provd.preflight.checks import (
+    ceph,
+    cluster,
+    disks,
+    identity,
+    installation,
+    membership,
+    old_system,
+    quorum,
+    workload,
+)
 from provd.preflight.facts import Facts
 
 CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
@@ -24,6 +34,10 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     workload.maintenance,
     workload.replication,
     ceph.osds,
+    ceph.redundancy,
+    ceph.packages,
+    old_system.system,
+    old_system.keys,
     workload.storage,
     workload.backups,
     workload.settings,

@@ -37,7 +37,8 @@ own() {
 
 # On the old system. Managers have no `ok-to-stop`: one of them must be on another node.
 _CHECK = """\
-[ -e "$r/etc/pve/ceph.conf" ] || [ -n "$(own osd; own mon; own mgr; own mds)" ] || exit 0
+[ -e "$r/etc/pve/corosync.conf" ] || fail "/etc/pve cannot be read"
+[ -e "$r/etc/pve/ceph.conf" ] || exit 0
 find_osds "$(hostname)"
 osds="$(printf '%s\\n' $osds $(own osd) | sort -nu)"
 [ -z "$osds" ] || ask osd ok-to-stop $osds >/dev/null || exit

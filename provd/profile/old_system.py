@@ -28,6 +28,7 @@ from provd.profile import ceph
 from provd.profile.present import Present, read_present
 from provd.profile.scripts import Run, run_script
 from provd.store import operations, profile_steps, saved_settings
+from provd.store.cluster import safeguards
 from provd.store.host_changes import Change
 from provd.store.profile_steps import ProfileStep
 from provd.system.keys import Seal
@@ -241,6 +242,7 @@ class OldSystem:
         def begin(change: Change) -> None:
             profile_steps.plan(change.db, context.operation.id, [(STOP_CEPH, State.PXE_READY)])
 
+        await _after_other_ceph_nodes(context)
         async with self.admin.open_node(context.node) as session:
             osds = await ceph.until_safe(session.run, partial(context.report, Event.OPERATION_WAITS))
             if osds and not has_services:
@@ -256,6 +258,18 @@ class OldSystem:
             change.note(context.activity(Event.PROFILE_APPLIED, message))
 
         await context.fleet.change(finish)
+
+    async def ceph_obstacle(self, context: OperationContext) -> str | None:
+        """Why Ceph no longer agrees. The member may have waited for quorum since `stop_ceph`."""
+        if not has_stopped_ceph(context.profile_steps):
+            return None
+        try:
+            with trio.fail_after(SAVE_SECONDS):
+                async with self.admin.open_node(context.node) as session:
+                    await ceph.check_safe(session.run)
+        except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
+            return f"Ceph has not confirmed that it can do without {context.node}: {str(exc) or 'no answer'}"
+        return None
 
     async def end_noout(self, context: OperationContext) -> None:
         """Let Ceph copy the data of the host to others if its OSDs stay away. Raises `ClusterFailed`."""
@@ -320,6 +334,20 @@ class OldSystem:
     def open(self, operation_id: OperationId, saved: saved_settings.SavedSettings) -> bytes:
         """The archive."""
         return self.seal.open(saved.sealed_archive, _seal_context(operation_id))
+
+
+async def _after_other_ceph_nodes(context: OperationContext) -> None:
+    """One node at a time: while their OSDs still run, Ceph would agree to stop each of two."""
+    reported: list[str] = []
+    while True:
+        changed = context.fleet.change_signal.next()
+        others = context.fleet.store.read(lambda db: safeguards.earlier_ceph_nodes(db, context.operation.id))
+        if not others:
+            return
+        if others != reported:
+            reported = others
+            await context.report(Event.OPERATION_WAITS, f"waiting until Ceph has {', '.join(others)} back")
+        await changed.wait()
 
 
 def has_stopped_ceph(steps: Sequence[ProfileStep]) -> bool:

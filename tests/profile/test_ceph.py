@@ -32,6 +32,7 @@ def host(tmp_path: Path) -> FakeRoot:
     host.program("pveceph", 'rmdir "$PROVD_ROOT/var/lib/ceph/$1/ceph-$3" 2>/dev/null; exit 0\n')
     host.program("ceph-volume")
     host.program("sleep")
+    host.put("etc/pve/corosync.conf", "")
     host.put("etc/pve/ceph.conf", "[global]\n")
     for daemon in ("mon", "mgr"):
         (tmp_path / f"var/lib/ceph/{daemon}/ceph-pve3").mkdir(parents=True)

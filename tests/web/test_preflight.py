@@ -21,6 +21,7 @@ from provd.domain.lifecycle import State
 from provd.domain.text.secrets import Secret
 from provd.operations.registration import HostDefinition
 from provd.preflight.collect import Preflight
+from provd.preflight.member_reader import MemberReader
 from provd.preflight.preflight import run_checks
 from provd.store import activity, operations
 from provd.store.cluster import departures
@@ -184,14 +185,12 @@ async def test_a_missing_password(tmp_path: Path) -> None:
         assert lab.untouched(host)
 
 
-async def test_a_standalone_host_sends_no_requests(tmp_path: Path) -> None:
-    """It needs neither cluster nor password."""
+async def test_a_standalone_host_may_be_a_member_until_the_cluster_answers(tmp_path: Path) -> None:
     async with world(tmp_path, standing=False) as lab:
-        host = await lab.register("pve9", HostOptions(cluster=Membership.NONE))
-        view = await lab.look(host)
-        assert of(view, "cluster")["result"] == "ok"
-        status, _ = await lab.rebuild(host)
-        assert status == 202
+        host = await lab.register("alone", HostOptions(cluster=Membership.NONE))
+        assert of(await lab.look(host), "machine")["result"] == "unknown"
+        assert of(await lab.look(host, cluster_password=PASSWORD.reveal()), "machine")["result"] == "ok"
+        assert (await lab.rebuild(host, force="alone"))[0] == 202
 
 
 async def test_a_busy_host(lab: World) -> None:
@@ -247,6 +246,7 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
         parts.protection,
         parts.power,
         parts.member_machines,
+        MemberReader(parts.member_machines.admin, parts.cluster_connection),
     )
     report = run_checks(await preflight.collect(host.id))
     assert [check.name for check in report.blockers] == ["cluster"]

@@ -51,6 +51,12 @@ class GuestMigration:
             members = await self._admin.free_members(context.password, avoid=context.node)
             await self._move(context, guest, members, may_restart=departure.guests is Guests.RESTART)
 
+    async def obstacle(self, context: OperationContext) -> str | None:
+        """Names a guest that has arrived since the checks. Raises `ClusterFailed`."""
+        if context.safeguards.no_guests and (guest := await self._guest_on(context)):
+            return f"guest {named(guest)} is on {context.node} now: move it to another member"
+        return None
+
     async def _guest_on(self, context: OperationContext) -> Guest | None:
         everything = await self._admin.guests(context.password, avoid=context.node)
         return next((one for one in everything if one.node.lower() == context.node.lower()), None)

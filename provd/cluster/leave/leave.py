@@ -10,7 +10,7 @@ it offline. All commands for the cluster run on another member. Each step does n
 or if the host is no cluster member.
 """
 
-from collections.abc import AsyncIterator, Callable
+from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 
 import trio
@@ -87,11 +87,15 @@ class ClusterLeave:
         raise DeadlinePassed(f"HA did not move {left} away from {node} within an hour")
 
     async def acquire_lock(
-        self, context: OperationContext, begin: Callable[[Change], None] = lambda change: None
+        self,
+        context: OperationContext,
+        begin: Callable[[Change], None] = lambda change: None,
+        obstacles: Sequence[Callable[[OperationContext], Awaitable[str | None]]] = (),
     ) -> None:
         """Wait until the other members have quorum without it, then take the membership lock.
 
-        `begin` runs in the same transaction.
+        `begin` runs in the same transaction. `obstacles` return further reasons to wait: hours may have
+        passed since the checks.
         """
         departure = context.departure
         if departure is None or departure.stage is not Stage.ASKED:
@@ -101,7 +105,10 @@ class ClusterLeave:
 
         async def obstacle(changing: frozenset[str]) -> str | None:
             cluster = await self._admin.cluster(context.password, avoid=context.node)
-            return why_not_without(cluster, context.node, changing, can_lower_expected=can_lower_expected)
+            reason = why_not_without(cluster, context.node, changing, can_lower_expected=can_lower_expected)
+            for further in (self._guests.obstacle, *obstacles):
+                reason = reason or await further(context)
+            return reason
 
         def released(change: Change) -> None:
             departures.set_stage(change.db, context.operation.id, Stage.RELEASED)

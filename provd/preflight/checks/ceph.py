@@ -1,9 +1,13 @@
 """Whether a member runs Ceph, and whether its services survive a rebuild."""
 
 from provd.cluster.status.machine import CEPH
+from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
+from provd.domain.installation.profile import Repositories
+from provd.images.installer_mode import version_of
 from provd.preflight.facts import Facts, listed
+from provd.profile.ceph import RELEASES
 
 REMOVE_FIRST = (
     "Remove its OSDs, monitor, manager and metadata server from Ceph first, and wait until Ceph is healthy."
@@ -14,7 +18,7 @@ def runs_ceph(facts: Facts) -> bool:
     """Whether the cluster or the member itself says so."""
     if not isinstance(facts.survey, Survey) or facts.member is None:
         return False
-    return facts.survey.runs_ceph(facts.member) or bool(_osd_disks(facts))
+    return facts.survey.runs_ceph(facts.member) or bool(_osd_disks(facts) or _services(facts))
 
 
 def osds(facts: Facts) -> Check | None:
@@ -26,7 +30,7 @@ def osds(facts: Facts) -> Check | None:
         return _kept_or_lost(facts, evidence)
     if survey.ceph_nodes is None:
         return facts.unreadable("ceph", "provd could not read which nodes run Ceph.", "ceph_nodes")
-    if member.name in survey.ceph_unread and not facts.contents:
+    if member.name in survey.ceph_unread and not isinstance(facts.risks, Risks):
         message = f"provd could not ask {facts.name} whether it runs Ceph."
         if reason := survey.why_ceph_is_unknown(member):
             return unknown("ceph", message, reason, "Make sure that it runs, and check again in a minute.")
@@ -34,9 +38,54 @@ def osds(facts: Facts) -> Check | None:
     return ok("ceph", f"{facts.name} does not run Ceph.", evidence)
 
 
+def redundancy(facts: Facts) -> Check | None:
+    if not isinstance(facts.risks, Risks) or not facts.risks.ceph_services:
+        return None
+    if objection := facts.risks.ceph_objection:
+        return blocked(
+            "ceph redundancy",
+            f"Ceph has not confirmed that it can do without {facts.name}: {objection}.",
+            advice="Check `ceph status`. A forced rebuild still waits until Ceph agrees.",
+        )
+    return ok("ceph redundancy", f"Ceph can do without {facts.name}.")
+
+
+def packages(facts: Facts) -> Check | None:
+    """The new system must be able to install the release of Ceph that the old one has."""
+    if not isinstance(facts.risks, Risks) or not facts.risks.ceph_services:
+        return None
+    name, release, profile = "ceph packages", facts.risks.ceph_release, facts.profile
+    if not release:
+        return impossible(name, f"provd could not read which release of Ceph {facts.name} runs.")
+    has_no_key = profile.repositories is Repositories.ENTERPRISE and not profile.subscription_key
+    if has_no_key or (profile.repositories is None and facts.risks.ceph_enterprise):
+        return impossible(
+            name,
+            "Ceph comes from the enterprise repository, but the new system would have no subscription.",
+            advice="In its profile, set `repositories: enterprise` and `subscription_key`, or "
+            "`repositories: no-subscription`.",
+        )
+    offered = RELEASES.get(version_of(facts.image)[0]) if isinstance(facts.image, str) else None
+    # The names of Ceph's releases are in alphabetical order.
+    if offered is None or release > max(map(max, RELEASES.values())):
+        return unknown(name, f"provd does not know whether the new system can install Ceph {release}.")
+    if release not in offered:
+        return impossible(
+            name,
+            f"{facts.name} runs Ceph {release}, but Proxmox VE {facts.image} offers only {listed(offered)}.",
+            advice="Upgrade Ceph first, or install the release of Proxmox VE that the member has now.",
+        )
+    return ok(name, f"Proxmox VE {facts.image} offers Ceph {release}.")
+
+
+def _services(facts: Facts) -> frozenset[str]:
+    return facts.risks.ceph_services if isinstance(facts.risks, Risks) else frozenset()
+
+
 def _kept_or_lost(facts: Facts, evidence: str) -> Check:
     lost = [device for device in facts.erased if device in _osd_disks(facts)]
-    if lost or not facts.contents:
+    unplaced = "osd" in _services(facts) and not _osd_disks(facts)
+    if lost or unplaced or not facts.contents or isinstance(facts.risks, str):
         where = f"on {listed(lost)}" if lost else "if they are on the disks that will be erased"
         message = f"{facts.name} runs Ceph: a rebuild would destroy its OSDs {where}."
         return impossible("ceph", message, evidence, REMOVE_FIRST)

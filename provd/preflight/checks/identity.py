@@ -24,6 +24,14 @@ def name(facts: Facts) -> Check:
             cards,
             "Correct the MAC address or the name of this host.",
         )
+    found = facts.lookup.found
+    if (
+        found is not None
+        and found.certain
+        and facts.is_this_host(found.member.name)
+        and not found.member.former
+    ):
+        return ok("name", f"The cluster member {member.name} is this host.", f"{listed_as}, {found.evidence}")
     own = {str(address) for address in (facts.host.ip, *facts.wanted_addresses) if address is not None}
     theirs = {str(member.address), *member.links.values()}
     if own & theirs:

@@ -1,5 +1,6 @@
 """Whether the cluster keeps its quorum while a host leaves, is away, and joins again."""
 
+from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer, quorum_without
@@ -117,6 +118,12 @@ def qdevice(facts: Facts) -> Check | None:
         return None
     if "qdevice_votes" in facts.survey.unseen:
         return facts.unreadable("qdevice", "provd could not check for a QDevice.", "qdevice_votes")
+    if not facts.cluster.qdevice_votes and isinstance(facts.risks, Risks) and facts.risks.qdevice:
+        return impossible(
+            "qdevice",
+            f"The cluster has a QDevice that {facts.survey.asked} does not report, so its votes are unknown.",
+            advice="Start corosync-qdevice there, or run `pvecm qdevice remove`.",
+        )
     if not facts.cluster.qdevice_votes:
         return ok("qdevice", "The cluster has no QDevice.")
     return blocked(

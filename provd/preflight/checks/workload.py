@@ -197,13 +197,17 @@ def replication(facts: Facts) -> Check | None:
 
 
 def backups(facts: Facts) -> Check | None:
-    if not facts.contents:  # provd could not log in
+    count = facts.backups if facts.contents else facts.listed_backups
+    if count is None:  # The check `system` says why.
         return None
-    if not facts.backups:
+    if isinstance(count, str):
+        advice = "Check again in a minute, or set credentials.cluster_ssh_key_file."
+        return unknown("backups", f"provd could not list the backups on {facts.name}.", count, advice)
+    if not count:
         return ok("backups", "No backup of a guest is on the system disk.")
     return blocked(
         "backups",
-        f"{_count(facts.backups, 'backup')} in /var/lib/vz/dump would be erased.",
+        f"{_count(count, 'backup')} in /var/lib/vz/dump would be erased.",
         advice="Copy what you need to another storage, and delete the rest.",
     )
 

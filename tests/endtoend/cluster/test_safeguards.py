@@ -1,9 +1,12 @@
 """A member stays as it is if something that its rebuild relies on is missing."""
 
+from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.data_disks import Kind, write_data
 from endtoend.cluster.membership_plan import _disks
+from endtoend.cluster.test_members import cluster_with
 from endtoend.world import open_world
 from fake_root import FakeRoot
+from provd.domain.activity import Event
 
 
 async def test_a_member_stays_if_its_settings_cannot_be_saved(tmp_path):
@@ -28,3 +31,28 @@ async def test_a_member_stays_if_its_settings_cannot_be_saved(tmp_path):
         refused = await world.call("DELETE", f"/api/hosts/{host['id']}?cluster=remove", expect=409)
         assert "pve3 runs Ceph" in refused["detail"]
         assert (machine.wipes(), world.member_states()["pve3"]) == (0, True)
+
+
+async def test_a_member_does_not_leave_with_a_guest_that_arrived_after_the_checks(tmp_path):
+    async with cluster_with(tmp_path, 2, 3, members=1, trusted=False) as (world, _, hosts):
+        first = await world.rebuild(hosts[0])
+        await world.until(hosts[0], "pxe_ready")
+        second = await world.rebuild(hosts[1])
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=4711, node="pve3"))
+        await world.call("POST", f"/api/operations/{first['id']}/cancel")
+        await world.reported(second, Event.OPERATION_WAITS, "4711")
+        assert (await world.host(hosts[1]))["state"] == "registered"
+
+
+async def test_ceph_nodes_stop_one_at_a_time(tmp_path):
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, machines, hosts):
+        (world.cluster.pve / "ceph.conf").touch()
+        with world.cluster.edit() as state:
+            state.ceph_nodes, state.ceph_noout = ["pve1", "pve2", "pve3"], ["pve1"]
+        for machine, host in zip(machines, hosts, strict=True):
+            monitor = machine.root / f"var/lib/ceph/mon/ceph-{host['hostname']}"
+            monitor.mkdir(parents=True)
+            operation = await world.rebuild(host, force=host["hostname"])
+        await world.reported(operation, Event.OPERATION_WAITS, "pve2")
+        assert monitor.exists()

@@ -1,0 +1,57 @@
+"""Whether provd could read the system of a member, and what would be erased with it."""
+
+from provd.cluster.status.machine import RUNNING_SYSTEM
+from provd.cluster.status.risks import Risks
+from provd.domain.checks import Check, blocked, ok, unknown, warning
+from provd.domain.cluster.cluster import Survey
+from provd.preflight.facts import Facts, listed
+
+
+def system(facts: Facts) -> Check | None:
+    if facts.member is None:
+        return None
+    if not facts.member.online:
+        message = f"{facts.name} is offline, so provd cannot look for backups and key files on its disks."
+        return warning("system", message, advice="If it still starts, start it and check again.")
+    if not facts.credentials.ssh_key:
+        message = f"Without an SSH key, provd cannot look for key files of encrypted disks on {facts.name}."
+        return warning("system", message, advice="Set credentials.cluster_ssh_key_file.")
+    if facts.risks is None:
+        return None
+    if problem := _unread(facts, facts.risks):
+        return unknown(
+            "system",
+            f"provd could not read what a rebuild of {facts.name} would erase: {problem}.",
+            "disks, backups, key files and Ceph services are read over SSH",
+            "Run `provd cluster check`, and check again.",
+        )
+    return ok("system", f"provd has read the running system of {facts.name}.")
+
+
+def _unread(facts: Facts, risks: Risks | str) -> str:
+    if isinstance(risks, str):
+        return risks
+    if facts.machine is None:
+        return "it did not describe its hardware"
+    if not facts.machine.links:
+        return "it reported no network card"
+    if not any(RUNNING_SYSTEM in contents for contents in facts.contents.values()):
+        return "it reported no disk with its running system"
+    guests = facts.survey.guests if isinstance(facts.survey, Survey) else None
+    if guests is not None and (hidden := risks.guests - {guest.vmid for guest in guests}):
+        return f"the cluster does not list its guests {listed([str(vmid) for vmid in sorted(hidden)])}"
+    return ""
+
+
+def keys(facts: Facts) -> Check | None:
+    if not isinstance(facts.risks, Risks):
+        return None
+    if not facts.risks.keys:
+        return ok("keys", "ZFS and /etc/crypttab name no key file on the system disk.")
+    files = [f"{file} (for {volume})" for volume, file in facts.risks.keys.items()]
+    return blocked(
+        "keys",
+        f"These keys of encrypted data would be erased: {listed(files)}. Without them, the data is lost.",
+        listed(files, 50),
+        "Copy them to another machine before you confirm, and back after the rebuild.",
+    )

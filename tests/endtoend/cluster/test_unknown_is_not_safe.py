@@ -1,0 +1,81 @@
+"""Breaks each source of facts in turn. A member that could be rebuilt before is then blocked."""
+
+from itertools import product
+from math import inf
+
+import pytest
+import trio
+
+from endtoend.cluster.test_members import cluster_with
+from provd.cluster.api.member import Member
+from provd.cluster.api.responses import MemberRefused
+from provd.cluster.status.machine import describe_command
+from provd.cluster.status.risks import risks_command
+from provd.config.provisioning import load_config
+from provd.domain.checks import Result
+from provd.domain.errors import ClusterFailed, Conflict, SshFailed
+from provd.operations.rebuild import RebuildRequest
+from provd.system.ssh import Completed, Session
+from provd.wiring import open_parts
+
+# A request, the check that needs it, and whether a removal with wipe needs it too.
+API = [
+    ("/cluster/status", "cluster", True),
+    ("/cluster/config/nodes", "cluster", True),
+    ("/cluster/ha/status/current", "cluster", True),
+    ("/cluster/config/qdevice", "qdevice", True),
+    ("/cluster/resources?type=vm", "guests", True),
+    ("/cluster/ceph/metadata", "ceph", True),
+    ("/nodes/pve3/ceph/mon", "ceph", True),
+    ("/cluster/ha/status/manager_status", "maintenance", False),
+    ("/cluster/ha/rules", "rules", False),
+    ("/cluster/replication", "replication", False),
+    ("/storage", "storage", False),
+    ("/nodes/pve3/storage/local/content?content=backup", "backups", False),
+]
+SSH = [(describe_command(), "system", False), (risks_command("pve3"), "system", False)]
+
+
+def breaking(original, request, fault, clock):
+    """`Member.get` or `Session.run` with a fault in one request."""
+
+    async def broken(self, asked, *more, **options):
+        if asked != request:
+            return await original(self, asked, *more, **options)
+        is_api = isinstance(self, Member)
+        if fault == "timeout":
+            assert trio.current_effective_deadline() < inf, f"{request} has no time limit"
+            clock.jump(max(0, trio.current_effective_deadline() - trio.current_time()))
+            await trio.sleep_forever()
+        if fault == "error":
+            raise MemberRefused("broken", 500) if is_api else SshFailed("broken")
+        return None if is_api else Completed(0, "", "")
+
+    return broken
+
+
+@pytest.mark.parametrize(
+    ("client", "method", "sources"), [(Member, "get", API), (Session, "run", SSH)], ids=["API", "SSH"]
+)
+async def test_a_broken_source_blocks(tmp_path, mock_clock, client, method, sources):
+    mock_clock.rate = 1
+    async with cluster_with(tmp_path, 3, members=2, trusted=client is Session) as (world, _, [host]):
+        await world.stop()
+        async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
+
+            async def unknown():
+                report, _ = await parts.rebuild_starter.check(host["id"], RebuildRequest())
+                return {check.name for check in report.blockers if check.result is Result.UNKNOWN}
+
+            assert not await unknown() & {name for _, name, _ in sources}
+            for (request, name, for_removal), fault in product(sources, ("error", "empty", "timeout")):
+                with pytest.MonkeyPatch.context() as patch:
+                    patch.setattr(
+                        client, method, breaking(getattr(client, method), request, fault, mock_clock)
+                    )
+                    # One request that hangs can use up the time for the whole cluster.
+                    expected = {name, "cluster"} if fault == "timeout" else {name}
+                    assert await unknown() & expected, (request, fault)
+                    if for_removal:
+                        with pytest.raises((ClusterFailed, Conflict), match=r"broken|unexpected|within"):
+                            await parts.decommission_starter.start(host["id"], None, "a test", wipe=True)
