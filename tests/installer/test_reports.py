@@ -1,4 +1,3 @@
-from provd.domain.disks.recognition import is_called
 import json
 from ipaddress import ip_address
 from typing import Any
@@ -10,6 +9,7 @@ from hypothesis import strategies as st
 from deploy.lab.machine.answer_keys import INSTALLERS
 from deploy.lab.machine.hardware import HOSTILE, gpu_node, hostile, nuc
 from deploy.lab.machine.reports import system_information
+from provd.domain.disks.recognition import is_called
 from provd.domain.errors import BadDocument
 from provd.domain.hosts import Mac
 from provd.domain.machines.hardware import Disk, Link
@@ -164,7 +164,7 @@ def test_reads_the_disks_of_the_report() -> None:
         f"/dev/disk/by-id/ata-{tower.disks[1].udev['ID_SERIAL']}",
         "/dev/disk/by-id/wwn-0x5000c500aabbcc00",
     ):
-        assert is_called([disk, name) for disk in (nvme, sda, sdb)] == [False, True, False]
+        assert [is_called(disk, name) for disk in (nvme, sda, sdb)] == [False, True, False]
     assert (nvme.firmware, sda.firmware) == ("5B2QGXA7", "")
     assert is_called(nvme, f"/dev/disk/by-id/nvme-{tower.disks[0].udev['ID_WWN']}")
     for nothing in (None, "x", [], {"a": 1}):
