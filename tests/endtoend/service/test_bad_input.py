@@ -274,6 +274,7 @@ MACHINES = (
 
 
 async def open_target(world: World, anybody: httpx.AsyncClient) -> Target:
+    world.use_installer_url()
     await world.start()
     tokens = []
     for mac in (IDLE, DONE_WITH, BUSY):
