@@ -143,3 +143,11 @@ def test_a_token_in_a_table_is_explained(tmp_path):
     file = private_file(tmp_path, "│ full-tokenid │ provd@pve!read │\n│ value │ 0123-4567 │\n".encode())
     with pytest.raises(ConfigError, match="USER@REALM!ID=SECRET"):
         read_token(CredentialsSection(root_password_hash=Secret("x"), cluster_token_file=file), None)
+
+
+@pytest.mark.parametrize("serial", ["20240917331", "00240917331", "202409E17331"])
+def test_the_serial_number_of_a_disk_is_taken_as_typed(serial):
+    text = f"{NUC.replace('/dev/sda', serial)}    display_name: NUC\n    disks: [{serial}]"
+    nuc = document(text).parse(ServerTypesFile).server_types["nuc"]
+    assert nuc.disks == (nuc.boot_disk,)
+    assert nuc.boot_disk.endswith(serial)
