@@ -4,8 +4,8 @@
 server_types:
   compute:
     display_name: Compute node
-    # The disk to erase and install on. Kernel names can change between boots. A link in /dev/disk/by-id that
-    # starts with ata-, nvme-eui. or wwn- is safer.
+    # The disk to erase and install on: a kernel name, a serial number, a link in /dev/disk/by-id, or a rule such as
+    # "smallest nvme". Kernel names change between boots, so provd asks if one is unclear (deploy/docs/disks.md).
     boot_disk: /dev/nvme0n1
     # The management NIC, with its name in the installer. Default: the NIC with the registered MAC.
     # With DHCP it must be the NIC with the default route, because the installer uses that one.

@@ -74,7 +74,9 @@ def _patterns_of_disk(disk: Disk, among: Sequence[Disk]) -> Patterns:
         if len(serial) >= 6 and not any(serial in text for text in texts):
             patterns |= dict.fromkeys(("ID_SERIAL", "DEVLINKS"), f"*{serial}*")
         # For NVMe drives, only newer releases of udev append the number of the namespace.
-        if _UNCHANGED.fullmatch(disk.serial_id) and family(disk.device) != "nvme":
+        if _UNCHANGED.fullmatch(disk.serial_id) and (
+            family(disk.device) != "nvme" or "ID_SERIAL" not in patterns
+        ):
             patterns["ID_SERIAL"] = disk.serial_id
     for key, wwn in (("ID_WWN", disk.wwn), ("ID_WWN_WITH_EXTENSION", disk.wwn_id)):
         if (

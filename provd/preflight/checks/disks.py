@@ -63,9 +63,11 @@ def _check(facts: Facts, plan: InstallPlan, selection: DiskSelection) -> Check:
         devices = listed([disk.device for disk in system])
         message = f"The running system is on {devices}, but {_listed(erased)} would be erased."
         return blocked("disks", message, advice=BY_SERIAL)
-    by_chance = [disk for disk in chosen_by_chance(plan.disks, erased, known) if system or disk.contents]
-    if by_chance:
-        message = f"{_listed(by_chance)} would be erased. It is no system disk, and has this name by chance."
+    by_chance = chosen_by_chance(plan.disks, erased, known)
+    # A report that provd 0.4.7 stored marks no system disk, but has the names that the installer has used.
+    as_installed = not system and not facts.contents and all(disk.serial_id for disk in erased)
+    if by_chance and not as_installed:
+        message = f"{_listed(by_chance)} would be erased. It may hold data, and has this name by chance."
         return blocked("disks", message, advice=BY_SERIAL)
     kept = [disk for disk in known if disk not in erased]
     message = f"{_listed(erased)} will be erased" + (f"; {_listed(kept)} will be kept." if kept else ".")

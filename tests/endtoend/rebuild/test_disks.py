@@ -1,10 +1,14 @@
 """A rebuild erases the intended disks, although their names change at each boot."""
 
+from functools import partial
+
 import pytest
 from attrs import evolve
 
+from deploy.lab.machine import answer_rules
 from deploy.lab.machine.data_disks import Kind, read_data, write_data
 from deploy.lab.machine.hardware import Disk, in_boot
+from endtoend.command import provd
 from endtoend.world import open_world
 from provd.domain.activity import Event
 
@@ -68,7 +72,9 @@ async def test_asks_once_if_the_name_hits_a_data_disk(world):
         await select(world, operation, *wrong, expect=422)
     assert erased(machine) == {}
 
-    await select(world, operation, blank)
+    command = partial(provd, "operation", "disks", host["hostname"], config=world.lab.configuration)
+    assert "ZFS pool tank" in (await command()).out
+    assert (await command("--disk", blank, "--yes")).status == 0
     assert (await world.until_over(operation))["outcome"] == "done"
     await select(world, operation, tank.serial, expect=409)
     await world.power_off(machine)
@@ -104,6 +110,20 @@ async def test_without_the_live_system_the_installers_list_counts(world):
     await select(world, operation, "S6B0NX0001")
     assert (await world.until_over(operation))["outcome"] == "done"
     assert erased(machine) == {"S6B0NX0001": 1}
+
+
+async def test_fails_if_the_installer_has_used_another_disk(world, monkeypatch):
+    def wrong_disk(setup, raid, hardware):
+        return tuple(disk for disk in hardware.disks if disk.serial == "S6B0NX0001")
+
+    monkeypatch.setattr(answer_rules, "select_disks", wrong_disk)
+    await world.start()
+    machine = world.machine(disks=drives(2))
+    operation = await world.rebuild(await world.register(machine, options=ALONE), disks=["S6B0NX0000"])
+    world.power_on(machine)
+    over = await world.until_over(operation)
+    assert over["outcome"] == "failed"
+    assert "S6B0NX0001" in over["cause"]
 
 
 async def test_a_large_raid_by_serial_numbers(world):

@@ -83,13 +83,12 @@ async def test_unknown_disks_need_a_decision(world: World) -> None:
     assert "no disk /dev/sdz" in wrong.err
     assert machine.wipes() == 0
 
-    ended = await run(
-        "host", "wipe", "nuc1", "--disk", "/dev/nvme0n1", "--disk", "/dev/sda", "--yes", "--wait"
-    )
+    nvme, broken, other = (disk.serial for disk in machine.hardware.disks)
+    ended = await run("host", "wipe", "nuc1", "--disk", "/dev/nvme0n1", "--disk", broken, "--yes", "--wait")
     assert ended.status == 1
     assert "1 of 2 disks were not erased." in ended.err
-    states = {disk["device"]: disk["state"] for disk in (await certificate(world, operation))["disks"]}
-    assert states == {"/dev/nvme0n1": "erased", "/dev/sda": "failed", "/dev/sdb": "kept"}
+    states = {disk["serial"]: disk["state"] for disk in (await certificate(world, operation))["disks"]}
+    assert states == {nvme: "erased", broken: "failed", other: "kept"}
     assert (machine.wipes("nvme0n1"), machine.wipes("sdb")) == (1, 0)
     assert (read_data(machine, "nvme0n1"), read_data(machine, "sdb")) == (b"", kept)
     shown = await run("operation", "certificate", "nuc1")

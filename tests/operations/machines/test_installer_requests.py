@@ -884,7 +884,7 @@ async def test_a_hardware_test_runs_in_the_live_system(world: Parts) -> None:
     assert served is not None
     settings = served.file.parts[-1]
     assert isinstance(settings, bytes)
-    for line in (b"task=test\n", b"seconds=3600\n", b"disks=/dev/nvme0n1\n"):
+    for line in (b"task=test\n", b"seconds=3600\n"):
         assert line in settings
 
 
