@@ -12,7 +12,7 @@ from deploy.lab.iso9660 import iso_image
 
 KERNEL = "7.0.2-6-pve"
 INFO = "PRODUCT='pve'\nPRODUCTLONG='Proxmox VE'\nRELEASE='9.2'\nISORELEASE='1'\nISONAME='proxmox-ve'\n"
-PROGRAMS = ("busybox", "memtester", "smartctl")
+PROGRAMS = ("blkid", "busybox", "hdparm", "memtester", "nvme", "smartctl")
 """Debian's packages with them are often not installed."""
 
 

@@ -4,23 +4,33 @@ The installer's initrd finds its ISO without a network, so it has few drivers fo
 has all modules of the same kernel, signed for Secure Boot.
 """
 
+import logging
+import posixpath
 import re
-import tarfile
 import zlib
-from collections.abc import Callable
-from io import RawIOBase
-from lzma import LZMAError
-from typing import Any, BinaryIO
+from collections.abc import Callable, Collection, Iterable, Iterator
+from itertools import chain
+from pathlib import Path
+from typing import BinaryIO
 
 from provd.domain.errors import BadImage
 from provd.images.iso9660 import Volume
-from provd.images.signed_loaders import PACKAGES, find_files
+from provd.images.kernel_modules import parse_module, with_dependencies
+from provd.images.package_files import package_files
+from provd.images.signed_loaders import PACKAGES
 from provd.live_system import cpio
 
-DRIVERS, OLD_DRIVERS = "drivers-2.img", "drivers.img"
-"""Files in an image's directory. provd 0.3.0 created the latter, which lacks modules for NVMe."""
+log = logging.getLogger("provd.images")
 
-MODULE = re.compile(r"(?:\./)?(?:usr/)?(lib/modules/[^/]+/(?:kernel/(.+)|modules\.(?:order|builtin)))")
+DRIVERS = "drivers-3.img"
+"""A file in an image's directory."""
+PREVIOUS_DRIVERS = "drivers-2.img"
+"""It lacks firmware and some dependencies, but is used until provd has replaced it."""
+OLD_DRIVERS = "drivers.img"
+"""provd 0.3.0 created it. It lacks modules for NVMe."""
+
+MODULE = re.compile(r"lib/modules/[^/]+/kernel/.+")
+MODULE_LIST = re.compile(r"lib/modules/[^/]+/modules\.(?:order|builtin)")
 WANTED = (
     # network cards
     *("drivers/net/ethernet/", "drivers/net/usb/", "drivers/net/hyperv/", "drivers/net/vmxnet3/"),
@@ -42,10 +52,17 @@ UNWANTED = (
     *("drivers/net/ethernet/mellanox/mlxsw/", "drivers/net/ethernet/marvell/prestera/"),  # switches
     *("drivers/scsi/bfa/", "drivers/scsi/elx/", "drivers/scsi/lpfc/", "drivers/scsi/qla"),  # Fibre Channel
 )
+LARGE_FIRMWARE = ("netronome/", "liquidio/")
+"""Tens of megabytes for rare cards."""
 KERNEL_VERSION_AT = 0x20E
 """The offset of its version in a kernel, minus 0x200 (Linux x86 boot protocol)."""
 KERNEL_HEADER = 0x10300
 """Bytes at the start of a kernel that include its version."""
+
+
+def find_drivers(directory: Path) -> Path | None:
+    """The best archive that the image in `directory` has."""
+    return next(filter(Path.exists, (directory / DRIVERS, directory / PREVIOUS_DRIVERS)), None)
 
 
 def write_drivers(
@@ -60,37 +77,66 @@ def write_drivers(
     package = next((one for one in volume.listing(PACKAGES) if f"-kernel-{version}" in one.name), None)
     if not version or package is None:
         return False
-    compressor = zlib.compressobj(wbits=31)  # gzip
-    found = 0
+    # The package is read twice, because a module can come before the one that needs it.
+    available = [
+        parse_module(one.path, one.content) for one in package_files(file, package, MODULE.fullmatch, check)
+    ]
+    modules = with_dependencies((one for one in available if is_wanted(one.path)), available)
+    paths = {module.path for module in modules}
+    drivers = package_files(file, package, lambda path: path in paths or MODULE_LIST.fullmatch(path), check)
+    soft = sorted({name for module in modules for name in module.soft_depends})
+    files = chain(
+        ((one.path, one.content) for one in drivers),
+        read_firmware(file, volume, {name for module in modules for name in module.firmware}, check),
+        [("soft-dependencies", "\n".join(soft).encode())],
+    )
+    write_archive(files, target)
+    return bool(modules)
+
+
+def is_wanted(path: str) -> bool:
+    name = path.partition("/kernel/")[2]
+    return name.startswith(WANTED) and not name.startswith(UNWANTED)
+
+
+def read_firmware(
+    file: BinaryIO, volume: Volume, names: Collection[str], check: Callable[[], None]
+) -> Iterator[tuple[str, bytes]]:
+    """Path and content of those that the ISO has. Most cards work without them."""
+    package = next((one for one in volume.listing(PACKAGES) if one.name.startswith("pve-firmware_")), None)
+    if package is None:
+        return
+    names = [name for name in names if not name.startswith(LARGE_FIRMWARE)]
+    paths = {f"lib/firmware/{name}{suffix}" for name in names for suffix in ("", ".xz", ".zst")}
+    # Some are links to a file with a version in the same directory of their vendor.
+    vendors = set(map(posixpath.dirname, paths)) - {"lib/firmware"}
+    files = package_files(
+        file, package, lambda path: path in paths or posixpath.dirname(path) in vendors, check
+    )
     try:
-        archive = Piece(file, *find_files(file, package.offset, package.size))
-        with tarfile.open(fileobj=archive, mode="r|*") as files:
-            directories: set[str] = set()
-            for member in files:
-                check()
-                path = wanted_path(member.name)
-                content = files.extractfile(member) if path and member.isfile() else None
-                if content is None:
-                    continue
-                path = f"provd/{path}"
-                for parent in reversed(parents(path)):
-                    if parent not in directories:
-                        directories.add(parent)
-                        target.write(compressor.compress(cpio.record(cpio.directory(parent))))
-                target.write(compressor.compress(cpio.record(cpio.file(path, content.read()))))
-                found += 1
-    except (tarfile.TarError, LZMAError, EOFError, zlib.error) as exc:
-        raise BadImage(f"{package.name} on the ISO is damaged, or has an unknown format: {exc}") from exc
+        found = {one.path: one for one in files}
+    except BadImage as exc:
+        log.warning("the live system gets no firmware: %s", exc)
+        return
+    for path in sorted(paths & found.keys()):
+        link = found[path].link
+        source = found.get(posixpath.normpath(f"{path}/../{link}") if link else path)
+        if source is not None and source.content:
+            yield path, source.content
+
+
+def write_archive(files: Iterable[tuple[str, bytes]], target: BinaryIO) -> None:
+    """With the files below /provd."""
+    compressor = zlib.compressobj(wbits=31)  # gzip
+    directories: set[str] = set()
+    for name, content in files:
+        path = f"provd/{name}"
+        for parent in reversed(parents(path)):
+            if parent not in directories:
+                directories.add(parent)
+                target.write(compressor.compress(cpio.record(cpio.directory(parent))))
+        target.write(compressor.compress(cpio.record(cpio.file(path, content))))
     target.write(compressor.compress(cpio.archive(())) + compressor.flush())
-    return found > 0
-
-
-def wanted_path(name: str) -> str:
-    """`lib/modules/…` for a file of the package that the live system needs, otherwise empty."""
-    match = MODULE.fullmatch(name)
-    if match is None or (match[2] and (not match[2].startswith(WANTED) or match[2].startswith(UNWANTED))):
-        return ""
-    return match[1]
 
 
 def parents(path: str) -> list[str]:
@@ -103,21 +149,3 @@ def kernel_version(kernel: bytes) -> str:
     at = 0x200 + int.from_bytes(kernel[KERNEL_VERSION_AT : KERNEL_VERSION_AT + 2], "little")
     words = kernel[at : at + 100].partition(b"\0")[0].split()
     return words[0].decode("ascii", "replace") if kernel[0x202:0x206] == b"HdrS" and words else ""
-
-
-class Piece(RawIOBase):
-    """The bytes from `at` to `end` of a file."""
-
-    def __init__(self, file: BinaryIO, at: int, end: int) -> None:
-        self._file, self._at, self._end = file, at, end
-
-    def readable(self) -> bool:
-        return True
-
-    def readinto(self, buffer: Any) -> int:
-        view = memoryview(buffer)
-        self._file.seek(self._at)
-        data = self._file.read(min(len(view), self._end - self._at))
-        view[: len(data)] = data
-        self._at += len(data)
-        return len(data)

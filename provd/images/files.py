@@ -1,7 +1,7 @@
 """The image directory: imports, checks and deletes images atomically.
 
     NAME/{vmlinuz, initrd.img, proxmox.iso}    a complete image
-    NAME/{shimx64.efi, grubx64.efi, drivers-2.img}   if the ISO has them
+    NAME/{shimx64.efi, grubx64.efi, drivers-3.img}   if the ISO has them
     .import-NAME/                              a running or interrupted import
     .trash-…/                                  being deleted
     tools/                                     files of `tools.py`
@@ -27,7 +27,7 @@ from attrs import frozen
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound
 from provd.images import iso
 from provd.images.disk import age, locked, need_room, open_source, sync
-from provd.images.drivers import DRIVERS, OLD_DRIVERS, write_drivers
+from provd.images.drivers import DRIVERS, OLD_DRIVERS, PREVIOUS_DRIVERS, write_drivers
 from provd.images.installer_files import INITRD, ISO, KERNEL, LARGEST_ISO, Found, find
 from provd.images.iso import ProxmoxIso, patched
 from provd.images.iso9660 import Entry, Volume
@@ -169,7 +169,8 @@ class ImageFiles:
                 sync(target)
             if complete:
                 draft.rename(directory / DRIVERS)
-                (directory / OLD_DRIVERS).unlink(missing_ok=True)
+                for name in (PREVIOUS_DRIVERS, OLD_DRIVERS):
+                    (directory / name).unlink(missing_ok=True)
             else:
                 log.info(
                     "%s has no drivers for the live system: its kernel package is missing", directory.name

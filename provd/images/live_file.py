@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from pathlib import Path
 
 from provd.images.composite_file import CompositeFile, Part
-from provd.images.drivers import DRIVERS, KERNEL_HEADER, kernel_version
+from provd.images.drivers import DRIVERS, KERNEL_HEADER, find_drivers, kernel_version
 from provd.images.installer_files import INITRD, KERNEL, etag, find
 from provd.live_system import cpio
 from provd.live_system.system import LiveSystem
@@ -14,7 +14,7 @@ LIVE = "live.img"
 
 def can_start_live(directory: Path, system: LiveSystem) -> bool:
     """Whether this provd and the image in `directory` have what the live system needs."""
-    return system.is_usable() and (directory / DRIVERS).exists()
+    return system.is_usable() and find_drivers(directory) is not None
 
 
 def can_start_relay(directory: Path, system: LiveSystem) -> bool:
@@ -29,7 +29,7 @@ def can_start_relay(directory: Path, system: LiveSystem) -> bool:
 
 def live_file(directory: Path, system: LiveSystem, settings: bytes) -> CompositeFile:
     """`settings` is from `settings_archive`. Raises `BadImage`."""
-    initrd, drivers = find(directory / INITRD), find(directory / DRIVERS)
+    initrd, drivers = find(directory / INITRD), find(find_drivers(directory) or directory / DRIVERS)
     parts = (initrd.whole, cpio.padding(initrd.size), drivers.whole)
     programs = {**system.binaries, **system.tools}
     return _extend(CompositeFile(parts, etag(LIVE, initrd, drivers)), system, programs, settings)

@@ -5,7 +5,6 @@ program replaces Proxmox's installer. Network boot is first in the boot order, s
 also tests the way to the local disk.
 """
 
-import re
 import struct
 from contextlib import AsyncExitStack
 from functools import partial
@@ -74,8 +73,8 @@ async def test_two_machines_become_a_cluster(tmp_path: Path) -> None:
         assert "<dt>Secure Boot</dt>" in page.text
         # The ROM's iPXE is sent to its script at once, and never loads another one.
         assert not any("by TFTP" in message for message in by_bios)
-        # On Debian 12 it is an old one, which gets the ISO and the initrd in one file.
-        assert any(re.search(r"downloaded (installer\.img|proxmox\.iso): ", message) for message in by_bios)
+        assert any("downloaded the live system: " in message for message in by_bios)
+        assert any(message.startswith("installer at ") for message in by_bios)
         capture = await rack.client.get(f"/api/hosts/{hosts[0]['id']}/packets.pcap")
         assert struct.unpack_from("<I", capture.content)[0] == 0xA1B2C3D4
         assert bytes.fromhex(uefi.mac.replace(":", "")) in capture.content

@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 
 from images.iso_maker import make_iso
-from images.test_signed_loaders import package
+from images.test_signed_loaders import package, package_of
 from provd.domain.errors import BadImage
-from provd.images.drivers import write_drivers
+from provd.images.drivers import DRIVERS, PREVIOUS_DRIVERS, find_drivers, write_drivers
+from provd.images.files import ImageFiles
 from provd.images.iso9660 import Volume
 from provd.images.signed_loaders import PACKAGES
 
@@ -60,3 +61,46 @@ def test_a_damaged_package(tmp_path: Path) -> None:
     """The import goes on without drivers (`ImageFiles.add_drivers`)."""
     with pytest.raises(BadImage, match="is damaged, or has an unknown format"):
         drivers_in(iso_with(tmp_path / "iso", package(CARD, b"a module").replace(b"\xfd7zXZ", b"wrong")))
+
+
+def test_follows_hard_and_soft_dependencies(tmp_path: Path) -> None:
+    below = f"./lib/modules/{VERSION}/kernel/drivers"
+    modules = {
+        f"{below}/base/deep-down.ko": b"depends=\0",
+        f"{below}/gnss/gnss.ko": b"depends=deep_down\0",
+        CARD: b"softdep=pre: helper post: unused\0depends=gnss,builtin\0",
+        f"{below}/other/helper.ko": b"depends=e1000e\0",
+        f"{below}/other/unused.ko": b"depends=gnss\0",
+    }
+    found = drivers_in(iso_with(tmp_path / "iso", package_of(modules)))
+    assert [path for path in modules if path[2:].encode() not in found] == [f"{below}/other/unused.ko"]
+    assert b"helper" in found.partition(b"provd/soft-dependencies")[2]
+
+
+@pytest.mark.parametrize("readable", [True, False])
+def test_takes_the_firmware_that_drivers_name(tmp_path: Path, readable: bool) -> None:
+    """Without it, the drivers are still taken."""
+    firmware = {
+        "./usr/lib/firmware/ice/ice-1.pkg": b"<unused>",
+        "./usr/lib/firmware/ice/ice-2.pkg": b"<linked>",
+        "./usr/lib/firmware/card.fw.zst": b"<compressed>",
+        "./usr/lib/firmware/ice/ice.pkg": "ice-2.pkg",
+    }
+    driver = package(CARD, b"firmware=card.fw\0firmware=ice/ice.pkg\0firmware=absent\0")
+    packages = {
+        f"{PACKAGES}/proxmox-kernel-{VERSION}_amd64.deb": driver,
+        f"{PACKAGES}/pve-firmware_3.16-3_all.deb": package_of(firmware) if readable else b"damaged",
+    }
+    found = drivers_in(make_iso(tmp_path / "iso", more=packages))
+    assert b"<unused>" not in found
+    for part in (b"provd/lib/firmware/ice/ice.pkg\0", b"<linked>", b"<compressed>"):
+        assert (part in found) is readable
+
+
+def test_drivers_of_an_older_import_are_used_until_they_are_replaced(tmp_path: Path) -> None:
+    (tmp_path / "vmlinuz").write_bytes(KERNEL)
+    (tmp_path / PREVIOUS_DRIVERS).write_bytes(b"drivers")
+    assert find_drivers(tmp_path) == tmp_path / PREVIOUS_DRIVERS
+    iso = iso_with(tmp_path / "iso", package(CARD, b"a module"))
+    ImageFiles(tmp_path).add_drivers(tmp_path, iso, lambda: None)
+    assert list(tmp_path.glob("drivers*")) == [find_drivers(tmp_path)] == [tmp_path / DRIVERS]

@@ -13,11 +13,21 @@ from provd.images.signed_loaders import GRUB, PACKAGES, SHIM, SOURCES, signed_lo
 
 def package(path: str, content: bytes, compression: str = "xz") -> bytes:
     """A Debian package with one file."""
+    return package_of({path: content}, compression)
+
+
+def package_of(contents: dict[str, bytes | str], compression: str = "xz") -> bytes:
+    """A text is the target of a symbolic link."""
     archive = io.BytesIO()
     with tarfile.open(fileobj=archive, mode=f"w:{compression}") as files:
-        entry = tarfile.TarInfo(path)
-        entry.size = len(content)
-        files.addfile(entry, io.BytesIO(content))
+        for path, content in contents.items():
+            entry = tarfile.TarInfo(path)
+            if isinstance(content, str):
+                entry.type, entry.linkname = tarfile.SYMTYPE, content
+                files.addfile(entry)
+            else:
+                entry.size = len(content)
+                files.addfile(entry, io.BytesIO(content))
     parts = {
         "debian-binary": b"2.0\n",
         "control.tar.xz": b"odd",

@@ -14,6 +14,7 @@ import trio
 from deploy.lab.machine.answer_rules import InstallOrder
 from deploy.lab.machine.errors import InstallerRefused
 from deploy.lab.machine.installer import Installer, leaked_arguments
+from deploy.lab.machine.relay import udev_file
 from deploy.lab.machine.reports import install_report
 from deploy.lab.machine.root_directory import make_host_keys
 from deploy.lab.vm_guest import disk
@@ -22,6 +23,7 @@ from deploy.lab.vm_guest.lease import NO_LEASE, Obtained, read_leases
 from deploy.lab.vm_guest.new_system import write_system
 from deploy.lab.vm_guest.paths import ISO, LEASES, POWER_OFF, REBOOT, SYSTEM
 
+LOG = "tmp/auto_installer.log"
 LEASE_SECONDS = 10
 """The timeout in the real installer's dhclient.conf."""
 ERROR_SECONDS = 30
@@ -38,6 +40,7 @@ async def install() -> int:
     stops."""
     obtained = await _address()
     hardware = see(obtained.lease, obtained.link) if obtained else see(NO_LEASE)
+    _publish("run/proxmox-installer/run-env-udev.json", udev_file(hardware))
     url, token, pin = _answer_source(obtained)
     installer = Installer(
         hardware=hardware,
@@ -50,7 +53,9 @@ async def install() -> int:
     say(f"received the answer file for {order.fqdn} on {', '.join(disk.device for disk in order.disks)}")
     first_boot = None if order.first_boot is None else await installer.fetch_first_boot(order.first_boot)
     try:
+        _publish(LOG, "INFO: Calling low-level installer\nINFO: progress   2.0 % - create partitions\n")
         machine_id, keys = await _write(order, first_boot)
+        _publish(LOG, "INFO: Installation done.\n")
         if order.webhook is not None:
             report = install_report(order, hardware, installer.release, machine_id=machine_id, host_keys=keys)
             await installer.report(order.webhook, report | {"boot-info": _boot_info()})
@@ -61,6 +66,14 @@ async def install() -> int:
         say(f"{refusal}; {order.reboot_mode} in {ERROR_SECONDS} seconds")
         await trio.sleep(ERROR_SECONDS)
     return POWER_OFF if order.reboot_mode == "power-off" else REBOOT
+
+
+def _publish(name: str, text: str) -> None:
+    """Append to a file in the root of the first process, where the real installer has it."""
+    path = Path("/proc/1/root", name)
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with path.open("a") as file:
+        file.write(text)
 
 
 async def _address() -> Obtained | None:

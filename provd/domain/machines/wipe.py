@@ -39,7 +39,7 @@ SAMPLES = "201 samples, from the first to the last sector"
 def verification(method: str) -> str:
     """How the machine has verified that a disk is empty."""
     if method == OVERWRITE:
-        return f"All sectors were overwritten with zeros, and {SAMPLES}, were read back as zeros"
+        return f"All visible sectors were overwritten with zeros, and {SAMPLES}, were read back as zeros"
     return f"The firmware of the drive erased it, and {SAMPLES}, no longer had what was written there before"
 
 

@@ -1,5 +1,8 @@
 # Functions that describe and erase disks. They use the names of the kernel, such as sda.
 
+. /drive-checks.sh
+. /nvme.sh
+
 SAMPLES=200
 CHUNK=512 # MiB, written at once
 mkdir -p /tmp/seen /tmp/states
@@ -54,6 +57,17 @@ set_state() {
     mv /tmp/states/."$1" "/tmp/states/$1"
 }
 
+# set_erased NAME METHOD
+set_erased() {
+    hidden=
+    [ "$(text "/sys/block/$1/device/vendor")" != ATA ] || hidden=$(hidden_area "/dev/$1")
+    if [ -n "$hidden" ]; then
+        set_state "$1" failed 100 "$2: the visible sectors are erased, but $hidden may still have data"
+    else
+        set_state "$1" erased 100 "$2"
+    fi
+}
+
 # --- methods ---
 
 erase_disk() {
@@ -74,23 +88,18 @@ erase_disk() {
 erase_by_firmware() {
     [ "$(text "/sys/block/$1/queue/rotational")" = 0 ] || return 1
     case $1 in
-        nvme*) method="NVMe format" run=format_nvme ;;
-        sd*) method="ATA secure erase" run=secure_erase ;;
+        nvme*) try_method "$1" sanitize_nvme "NVMe sanitize" || try_method "$1" format_nvme "NVMe format" ;;
+        sd*) try_method "$1" secure_erase "ATA secure erase" ;;
         *) return 1 ;;
     esac
-    $run "$1" check || return 1
-    set_state "$1" erasing 0 "$method"
-    write_marks "$1" && $run "$1" && has_no_marks "$1" || return 1
-    set_state "$1" erased 100 "$method"
 }
 
-# Some drives format all namespaces at once, also those that must be kept.
-format_nvme() {
-    if [ "$2" = check ]; then
-        [ "$(find /sys/block/ -name "${1%n*}n*" | wc -l)" = 1 ] && command -v nvme >/dev/null
-    else
-        nvme format "/dev/$1" --ses=1 --force
-    fi
+# try_method NAME FUNCTION METHOD
+try_method() {
+    $2 "$1" check || return 1
+    set_state "$1" erasing 0 "$3"
+    write_marks "$1" && $2 "$1" && has_no_marks "$1" || return 1
+    set_erased "$1" "$3"
 }
 
 # hdparm(8). The firmware of many mainboards forbids it until the drive was switched off and on.
@@ -133,7 +142,7 @@ overwrite() {
     fi
     # Tell the drive that it needs none of the data. It may return anything afterwards.
     [ "$(text "/sys/block/$1/queue/discard_max_bytes")" = 0 ] || blkdiscard "/dev/$1" 2>/dev/null
-    set_state "$1" erased 100 overwrite
+    set_erased "$1" overwrite
 }
 
 # --- verification by samples of 64 KiB, from the first to the last ---

@@ -38,7 +38,6 @@ report() {
 
 # Load the drivers for all devices. Twice, because a bus shows its devices after its driver was loaded.
 load_drivers() {
-    depmod
     for _ in 1 2; do
         find /sys/devices -name modalias -exec cat {} + | sort -u | xargs modprobe -a -q 2>/dev/null
     done
@@ -64,6 +63,10 @@ connect() {
 disconnect() {
     ip address flush dev "$card"
     ip link set "$card" down
+    # A driver that gave up a card may have lacked firmware. The installer only tries again if it loads the driver.
+    for device in /sys/bus/pci/devices/*; do
+        [ -e "$device/driver" ] || ! grep -q ^0x02 "$device/class" || modprobe -q -r "$(cat "$device/modalias")"
+    done
 }
 
 # Send $2 as report $1, and print the response. Status 2: provd has nothing for this machine. Status 1: any other

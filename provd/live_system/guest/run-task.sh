@@ -4,6 +4,9 @@ export PATH=/bin
 . /settings
 
 say "starting"
+depmod
+# busybox's modprobe ignores them. Without `realtek`, for example, the driver r8169 gives up its card.
+[ ! -s /soft-dependencies ] || xargs modprobe -a -q </soft-dependencies 2>/dev/null
 load_drivers
 connect || boot_again "got no address from DHCP on the card $mac"
 . "/tasks/$task.sh"

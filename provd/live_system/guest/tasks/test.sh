@@ -17,9 +17,8 @@ fail() {
 }
 
 test_disk() {
-    # Bit 3 is for a drive that expects to fail soon (smartctl(8)). Others are set if it has no such information.
-    result=$(smartctl -H "$1")
-    [ $(($? >> 3 & 1)) = 0 ] || fail "$1 is failing: $(echo "$result" | grep -i -m 1 result)"
+    problem=$(health_problem "$1")
+    [ -z "$problem" ] || fail "$1 is failing: $problem"
     mib=$(($(cat "/sys/block/${1##*/}/size") / 2048))
     sample=0
     while [ $sample -lt $SAMPLES ]; do
