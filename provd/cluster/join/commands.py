@@ -11,6 +11,7 @@ from base64 import b64encode
 from collections.abc import Iterable, Mapping
 from shlex import quote
 
+from provd.deprecated.running_operations import PVECM_ADD_LOG
 from provd.cluster.api.member import CorosyncFiles
 from provd.cluster.ssh.shell import shell
 from provd.domain.hosts import IPAddress, OperationId
@@ -91,6 +92,7 @@ d="${{PROVD_ROOT:-}}/run/$1"
 [ -d "$d" ] || exit {NOT_STARTED}
 kill -0 "$(cat "$d/pid")" 2>/dev/null
 status=$?
+{PVECM_ADD_LOG}
 tail -n 1 "$d/log"
 exit "$status"
 """
