@@ -54,7 +54,7 @@ async def test_a_protected_host_cannot_be_rebuilt(parts: Parts) -> None:
     with pytest.raises(Conflict, match="it has the photos"):
         await parts.operations.start(host.id, Kind.REBUILD, "a test")
     await parts.host_registry.protect(host.id, "", "a test")
-    await parts.rebuild_starter.start(host.id, RebuildRequest(), "a test")
+    await parts.rebuild_starter.start(host.id, RebuildRequest(force="nuc1"), "a test")
     with pytest.raises(Conflict, match="busy"):
         await parts.host_registry.protect(host.id, "too late", "a test")
 

@@ -33,8 +33,6 @@ def _unread(facts: Facts, risks: Risks | str) -> str:
         return risks
     if facts.machine is None:
         return "it did not describe its hardware"
-    if not facts.machine.links:
-        return "it reported no network card"
     if not any(RUNNING_SYSTEM in contents for contents in facts.contents.values()):
         return "it reported no disk with its running system"
     guests = facts.survey.guests if isinstance(facts.survey, Survey) else None
