@@ -71,7 +71,7 @@ async def run(config: Config, environ: Mapping[str, str] = os.environ) -> None:
             services.start_soon(parts.fleet.serve)
             services.start_soon(until_available, "the boot trail", parts.trail.serve)
             services.start_soon(until_available, "the reset of hanging machines", parts.network_start.watch)
-            files = ServedFiles(parts.installer_access, parts.tool_starter.tool_access)
+            files = ServedFiles(parts.installer_access, parts.tool_starter.tool_access, parts.image_samples)
             await services.start(image_server.serve, files, parts.downloads, [image_socket])
             if config.pxe.enabled:
                 services.start_soon(until_available, "the search for shim", parts.shim_finder.serve)

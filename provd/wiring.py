@@ -28,16 +28,19 @@ from provd.config.provisioning import Config, read_credential
 from provd.config.server_types import ServerTypes
 from provd.doctor.background import BackgroundChecks
 from provd.doctor.doctor import Doctor
+from provd.doctor.sealed_values import SealedValues
 from provd.doctor.storage import KnownImage
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind
 from provd.domain.text.secrets import Secret
 from provd.images.downloads import Downloads
+from provd.images.files import ImageFiles
 from provd.images.installer_access import InstallerAccess
 from provd.images.installer_files import INITRD, ISO, KERNEL
 from provd.images.installer_mode import build_mode_file, installer_of
 from provd.images.jobs import open_image_jobs
 from provd.images.library import ImageLibrary
+from provd.images.samples import ImageSamples
 from provd.images.tool_access import ToolAccess
 from provd.installer.answer_server import answer_server
 from provd.installer.plan import plan_or_reason
@@ -70,6 +73,8 @@ from provd.operations.runner import Workflow, open_operations
 from provd.operations.start_wipe import WipeStarter
 from provd.operations.wipe import DiskWipe, WipeWorkflow
 from provd.preflight.collect import Preflight
+from provd.preflight.comeback import ComebackReader
+from provd.preflight.last_check import LastCheck
 from provd.preflight.member_reader import MemberReader
 from provd.preflight.protection import Protection
 from provd.profile.apply import HostProfiles
@@ -129,6 +134,30 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         leave, join = ClusterLeave(membership_lock, admin), ClusterJoin(membership_lock, admin)
         create = ClusterCreation(access, membership_lock, admin)
         profiles, old_system = HostProfiles(server_types), OldSystem(admin, seal)
+        live_system = await trio.to_thread.run_sync(build_system)
+        installer_access = InstallerAccess(
+            config,
+            fleet,
+            seal,
+            partial(mode_file_of, config),
+            live_system,
+        )
+        image_samples = ImageSamples(config.server.image_url, ImageFiles(config.paths.images_dir))
+        preflight = Preflight(
+            config=config,
+            store=store,
+            server_types=server_types,
+            survey=connection.survey,
+            machine_of=admin.machine_of,
+            migrations_of=admin.migrations,
+            boot_mode=installer_access.boot_mode,
+            access=access,
+            protection=protection,
+            power=power,
+            comeback=ComebackReader(config, admin, image_samples),
+            members=member_machines,
+            reader=MemberReader(admin, connection),
+        )
         rebuild, rejoin = (
             workflow(
                 config=config,
@@ -143,16 +172,9 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 create=create,
                 profiles=profiles,
                 old_system=old_system,
+                last_check=LastCheck(preflight),
             )
             for workflow in (Rebuild, Rejoin)
-        )
-        live_system = await trio.to_thread.run_sync(build_system)
-        installer_access = InstallerAccess(
-            config,
-            fleet,
-            seal,
-            partial(mode_file_of, config),
-            live_system,
         )
         disk_wipe = DiskWipe(
             fleet=fleet, network_start=network_start, deadlines=deadlines, installer_access=installer_access
@@ -191,20 +213,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             rebuild_starter = RebuildStarter(
                 access=access,
                 fleet=fleet,
-                preflight=Preflight(
-                    config=config,
-                    store=store,
-                    server_types=server_types,
-                    survey=connection.survey,
-                    machine_of=admin.machine_of,
-                    migrations_of=admin.migrations,
-                    boot_mode=installer_access.boot_mode,
-                    access=access,
-                    protection=protection,
-                    power=power,
-                    members=member_machines,
-                    reader=MemberReader(admin, connection),
-                ),
+                preflight=preflight,
                 passwords=passwords,
                 operations=operations,
                 installer_access=installer_access,
@@ -298,6 +307,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 installer_access=installer_access,
                 downloads=downloads,
                 image_jobs=image_jobs,
+                image_samples=image_samples,
+                sealed_values=SealedValues(seal),
                 background_checks=BackgroundChecks(config, connection.clock_difference),
                 doctor=Doctor(
                     config,

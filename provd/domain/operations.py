@@ -10,7 +10,7 @@ from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Node
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
-from provd.domain.hosts import HostId, OperationId
+from provd.domain.hosts import HostId, OperationId, StaticAddress
 from provd.domain.lifecycle import BOOTS, REBUILD_STATES, SETTLED, Boots, State
 from provd.domain.machines.identity import Identity
 from provd.domain.machines.wipe import WipedDisk
@@ -59,6 +59,8 @@ class Safeguards:
     """Its settings must have been saved."""
     no_guests: bool = False
     """No guest may be on it. False: the operator has given them up."""
+    overridden: tuple[str, ...] = ()
+    """The names of the checks that need not pass again."""
 
 
 @frozen(kw_only=True)
@@ -75,6 +77,8 @@ class OperationOptions:
     machine: Identity | None = None
     """Of that member, if it has the MAC address of the host."""
     safeguards: Safeguards = Safeguards()
+    kept_address: StaticAddress | None = None
+    """The address of that member, which becomes an option of the host."""
     overridden: tuple[Check, ...] = ()
     """The blocking checks that the operator overrode."""
     disks: tuple[WipedDisk, ...] | None = None

@@ -12,6 +12,7 @@ from provd.domain.machines.boot_once import BootOnce
 from provd.images.composite_file import CompositeFile
 from provd.images.installer_access import InstallerAccess, Served
 from provd.images.installer_files import etag, find
+from provd.images.samples import ImageSamples
 from provd.images.tools import Tools
 from provd.store.database import Store, now, timestamp
 from provd.store.machines import boot_once
@@ -56,10 +57,15 @@ class ToolAccess:
 
 @frozen(eq=False)
 class ServedFiles:
-    """All files that machines download: installers and tools."""
+    """All files that machines download: installers, their samples, and tools."""
 
     installer_access: InstallerAccess
     tool_access: ToolAccess
+    samples: ImageSamples
 
     def find(self, token: str, name: str) -> Served | None:
-        return self.tool_access.find(token, name) or self.installer_access.find(token, name)
+        return (
+            self.samples.find(token, name)
+            or self.tool_access.find(token, name)
+            or self.installer_access.find(token, name)
+        )

@@ -17,7 +17,7 @@ from datetime import timedelta
 from typing import Annotated
 
 import trio
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.cluster.access import ClusterAccess
 from provd.cluster.create.create import ClusterCreation
@@ -32,7 +32,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.checks import Check
 from provd.domain.disks.names import parse_disk
 from provd.domain.errors import Conflict, DeadlinePassed, Invalid, Reason
-from provd.domain.hosts import Host, HostId
+from provd.domain.hosts import Host, HostId, StaticAddress
 from provd.domain.installation.products import Product
 from provd.domain.lifecycle import BOOTS, Boots, Fact, State, advance
 from provd.domain.machines.identity import HostIdentity
@@ -55,8 +55,10 @@ from provd.operations import inventory_outbox
 from provd.operations.network_start import NetworkStart
 from provd.operations.runner import Operations
 from provd.preflight.checks.ceph import runs_ceph
+from provd.preflight.checks.network import kept_address
 from provd.preflight.collect import Preflight
 from provd.preflight.facts import Facts
+from provd.preflight.last_check import LastCheck
 from provd.preflight.preflight import PreflightReport, run_checks
 from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
@@ -152,6 +154,7 @@ class RebuildStarter:
             test_minutes=request.test_minutes,
             trust_first_machine=request.trust_first_machine,
             system_disks=facts.disk_selection,
+            kept_address=kept_address(facts),
             overridden=report.blockers,
             safeguards=_safeguards(facts, report.blockers, forced=request.force is not None),
         )
@@ -171,6 +174,7 @@ def _safeguards(facts: Facts, overridden: Sequence[Check], *, forced: bool) -> S
     ceph = runs_ceph(facts)
     return Safeguards(
         ceph=ceph,
+        overridden=tuple(check.name for check in overridden),
         saved_settings=ceph or (facts.machine is not None and not forced),
         no_guests=all(check.name != "guests" for check in overridden),
     )
@@ -197,6 +201,7 @@ class Rebuild:
     create: ClusterCreation
     profiles: HostProfiles
     old_system: OldSystem
+    last_check: LastCheck
 
     def on_start(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
         if advance(host.state, Fact.REBUILD_STARTED) is not State.PXE_READY:
@@ -215,6 +220,8 @@ class Rebuild:
         else:
             departures.put(change.db, operation.id, Departure.of(options.member, options))
             safeguards.put(change.db, operation.id, options.safeguards)
+        if options.kept_address is not None and host.options.address is None:
+            _keep_address(change, host, operation, options.kept_address)
         if options.overridden:
             _record_overridden(change, host, operation, options.overridden)
 
@@ -229,6 +236,7 @@ class Rebuild:
 
         # A cluster member works as before until the other members have quorum without it.
         if context.must_leave:
+            self.last_check.require_image(context)
             context = await self.passwords.add_to(context)
             await self.old_system.save(context)
             await self.leave.drain(context)
@@ -236,7 +244,7 @@ class Rebuild:
             await self.leave.acquire_lock(
                 context,
                 lambda change: self._offer_installer(change, host, operation),
-                [self.old_system.ceph_obstacle],
+                [self.old_system.ceph_obstacle, self.last_check.run],
             )
 
         # The installer is offered. The machine restarts, or somebody powers it on.
@@ -368,6 +376,14 @@ def _expect_machine(change: Change, host: Host, operation: Operation, options: O
                 operation_id=operation.id,
             )
         )
+
+
+def _keep_address(change: Change, host: Host, operation: Operation, address: StaticAddress) -> None:
+    hosts.set_options(change.db, host.id, evolve(host.options, address=address))
+    message = f"{host.hostname} keeps its address: {address.cidr} was saved as its option `address`"
+    change.note(
+        NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host.id, operation_id=operation.id)
+    )
 
 
 def _record_overridden(change: Change, host: Host, operation: Operation, checks: Sequence[Check]) -> None:

@@ -23,6 +23,7 @@ from provd.domain.machines.power import PowerDriver, PowerFailed
 from provd.domain.text.secrets import Secret
 from provd.installer.plan import plan_or_reason
 from provd.netboot.power.control import PowerControl
+from provd.preflight.comeback import ComebackReader
 from provd.preflight.facts import Credentials, ExternalInstaller, Facts, OtherHost
 from provd.preflight.member_reader import MemberReader
 from provd.preflight.protection import Protection
@@ -67,6 +68,7 @@ class Preflight:
         access: ClusterAccess,
         protection: Protection,
         power: PowerControl,
+        comeback: ComebackReader,
         members: MemberMachines,
         reader: MemberReader,
         boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
@@ -80,6 +82,7 @@ class Preflight:
         self._access = access
         self._protection = protection
         self._power = power
+        self.comeback = comeback
         self._members = members
         self._reader = reader
         self._boot_mode = boot_mode
@@ -116,6 +119,7 @@ class Preflight:
             facts = evolve(facts, risks=await self._reader.risks(member.name))
         elif member is not None and member.online:
             facts = evolve(facts, listed_backups=await self._reader.backups(member.name, password))
+        default = self._store.read(lambda db: images.default(db, facts.product))
         planned = self._access.created
         if planned is not None and not planned.exists and self._access.joins(host):
             new_cluster = planned.name
@@ -127,6 +131,7 @@ class Preflight:
             backups=machine.backups if machine is not None else 0,
             lookup=lookup,
             still_member=still_member,
+            comeback=await self.comeback.read(host, facts.cluster, default, password),
             power=await self._find_power(host),
             restart_guests=restart_guests,
             keep_entry=keep_entry,
@@ -137,6 +142,12 @@ class Preflight:
     async def look_up(self, host: Host, password: Secret | None) -> Lookup:
         """Ask the cluster, and search the machine of `host` among its members."""
         return await self._members.look_up(host, await self._ask(host, password), password)
+
+    async def collect_comeback(self, host: Host, password: Secret | None, image: Image | None) -> Facts:
+        """Only the facts for `LastCheck`. `image` is that of the running rebuild."""
+        survey = await self._ask(host, password)
+        facts = self._store.read(lambda db: self._facts(db, host.id, survey, password, None, ()))
+        return evolve(facts, comeback=await self.comeback.read(host, facts.cluster, image, password))
 
     def _facts(
         self,

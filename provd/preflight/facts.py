@@ -22,6 +22,7 @@ from provd.domain.installation.profile import NO_PROFILE, Profile
 from provd.domain.machines.hardware import Disk, Hardware
 from provd.domain.machines.identity import Identity
 from provd.domain.machines.power import PowerDriver
+from provd.preflight.comeback import Comeback
 
 AUDITOR = "Give the API token the role PVEAuditor on / with propagation, or enter the root password."
 
@@ -104,6 +105,7 @@ class Facts:
     """How the guests of that member can move, or why that is unknown. Only read if provd moves them."""
     keep_entry: bool = False
     """Its entry in the cluster is kept, so its vote stays expected."""
+    comeback: Comeback = Factory(Comeback)
 
     # --- derived ---
 

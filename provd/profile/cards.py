@@ -41,6 +41,10 @@ class Card:
     new_name: str
     """Its name in a new installation. Empty: another one, which is unknown."""
 
+    def __str__(self) -> str:
+        renamed = "" if self.new_name == self.name else f", will be {self.new_name or 'renamed'}"
+        return f"{self.name} ({self.mac}{renamed})"
+
 
 async def read_cards(run: Run) -> Sequence[Card]:
     cards = []

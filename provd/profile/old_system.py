@@ -203,7 +203,7 @@ class OldSystem:
                 raise ProfileFailed(cause, advice=["Repair that, and rebuild it again.", advice]) from exc
             await context.report(Event.SETTINGS_NOT_SAVED, cause, Level.WARNING)
             return
-        sealed = self.seal.seal(settings.archive, _seal_context(context.operation.id))
+        sealed = self.seal.seal(settings.archive, saved_settings.seal_context(context.operation.id))
 
         def write(change: Change) -> None:
             saved_settings.put(change.db, context.operation.id, sealed, change.at)
@@ -333,7 +333,7 @@ class OldSystem:
 
     def open(self, operation_id: OperationId, saved: saved_settings.SavedSettings) -> bytes:
         """The archive."""
-        return self.seal.open(saved.sealed_archive, _seal_context(operation_id))
+        return self.seal.open(saved.sealed_archive, saved_settings.seal_context(operation_id))
 
 
 async def _after_other_ceph_nodes(context: OperationContext) -> None:
@@ -354,10 +354,6 @@ def has_stopped_ceph(steps: Sequence[ProfileStep]) -> bool:
     """Whether the operation told Ceph to do without the node, and Ceph was not started on the new system."""
     by_title = {step.title: step.outcome for step in steps}
     return STOP_CEPH in by_title and by_title.get(START_CEPH) is not Outcome.DONE
-
-
-def _seal_context(operation_id: OperationId) -> str:
-    return f"saved_settings/{operation_id}"
 
 
 async def read_settings(run: Run) -> Settings:

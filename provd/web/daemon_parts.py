@@ -14,9 +14,11 @@ from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
 from provd.doctor.background import BackgroundChecks
 from provd.doctor.doctor import Doctor
+from provd.doctor.sealed_values import SealedValues
 from provd.images.downloads import Downloads
 from provd.images.installer_access import InstallerAccess
 from provd.images.jobs import ImageJobs
+from provd.images.samples import ImageSamples
 from provd.netboot.boot_servers import NetworkBoot
 from provd.netboot.database_policy import HostBootPolicy
 from provd.netboot.power.control import PowerControl
@@ -83,6 +85,8 @@ class Parts:
     tool_starter: ToolStarter
     installer_access: InstallerAccess
     downloads: Downloads
+    image_samples: ImageSamples
+    sealed_values: SealedValues
     image_jobs: ImageJobs
     doctor: Doctor
     notifier: Notifier

@@ -56,7 +56,7 @@ async def set_memtest(
 def download(parts: Parts, script: str, name: str) -> bytes | None:
     """A file from the URL in a boot script."""
     [base] = [line.split()[2] for line in script.splitlines() if line.startswith("set base")]
-    files = ServedFiles(parts.installer_access, parts.tool_starter.tool_access)
+    files = ServedFiles(parts.installer_access, parts.tool_starter.tool_access, parts.image_samples)
     served = files.find(urlsplit(base).path.strip("/"), name)
     if served is None:
         return None

@@ -245,6 +245,7 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
         parts.cluster_access,
         parts.protection,
         parts.power,
+        parts.rebuild_starter.preflight.comeback,
         parts.member_machines,
         MemberReader(parts.member_machines.admin, parts.cluster_connection),
     )

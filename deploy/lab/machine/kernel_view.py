@@ -31,6 +31,8 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
             write_file(network / name / "address", f"{nic.mac}\n")
             write_file(network / name / "carrier", f"{int(nic.wired)}\n")
             (network / name / "device").mkdir()
+            udev = nic.udev | {"INTERFACE": name, "ID_NET_NAME": name}
+            write_file(root / f"run/udev/{name}", "".join(f"{key}={text}\n" for key, text in udev.items()))
             if nic.mac == bridged:
                 write_file(network / "vmbr0/address", f"{nic.mac}\n")
                 (network / "vmbr0/brif" / name).mkdir(parents=True)

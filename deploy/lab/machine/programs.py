@@ -37,7 +37,7 @@ for name; do [ "$name" = install ] || : > "$name.list"; done
 # `udevadm info --query=property --name=/dev/sda`
 _UDEVADM = """\
 for word; do
-    case "$word" in --name=*) cat "$PROVD_ROOT/run/udev/${word##*/}";; esac
+    case "$word" in --name=*|--path=*) cat "$PROVD_ROOT/run/udev/${word##*/}";; esac
 done
 """
 _DPKG_QUERY = """\

@@ -1,6 +1,7 @@
-"""Whether the name, addresses, corosync links and node ID of the host are unique."""
+"""Whether the name, addresses and node ID of the host are unique."""
 
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
+from provd.preflight.checks.network import member_address
 from provd.preflight.facts import Facts, listed
 
 
@@ -76,6 +77,8 @@ def address(facts: Facts) -> Check:
     theirs = {str(one): other.hostname for other in facts.others for one in other.addresses}
     if taken := [f"{one} is the address of host {theirs[one]}" for one in wanted if one in theirs]:
         return blocked("address", f"{listed(taken)}.", evidence, "Change the address of one of them.")
+    if (of_member := member_address(facts)) is not None:
+        return of_member
     last = str(facts.host.ip) if facts.host.ip is not None else ""
     if not wanted and (owner := used.get(last) or theirs.get(last)):
         return warning(
@@ -87,33 +90,6 @@ def address(facts: Facts) -> Check:
     if facts.host.options.address is not None:
         return ok("address", f"No other known machine uses {listed(wanted)}.", evidence)
     return ok("address", f"{facts.name} uses DHCP.", f"last: {last or 'none'}; {evidence}")
-
-
-def links(facts: Facts) -> Check | None:
-    """A new member needs exactly one address for each corosync link (pvecm(1))."""
-    if facts.rest is None or not facts.rest.nodes:
-        return None
-    numbers = sorted({number for node in facts.rest.nodes for number in node.links})
-    if not numbers:
-        return unknown("links", "provd could not read the corosync links of the cluster.")
-    from_profile = [interface for interface in facts.profile.network or () if interface.corosync_link]
-    has = 1 + len(facts.host.options.links or from_profile[: len(numbers) - 1])
-    evidence = f"links {', '.join(map(str, numbers))}; addresses of the host: {has}"
-    if has < len(numbers):
-        return impossible(
-            "links",
-            f"The cluster has {len(numbers)} corosync links, but the host has addresses for only {has}.",
-            evidence,
-            "Give it an interface with `corosync_link` for each in its profile, or the option `links`.",
-        )
-    if has > len(numbers):
-        return impossible(
-            "links",
-            f"The host has addresses for {has} corosync links, but the cluster has only {len(numbers)}.",
-            evidence,
-            "Remove the extra addresses from the host's option `links`.",
-        )
-    return ok("links", "The host has an address for each corosync link.", evidence)
 
 
 def nodeid(facts: Facts) -> Check | None:

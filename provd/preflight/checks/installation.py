@@ -1,7 +1,6 @@
-"""Whether the machine can be installed: image, memory, plan, answer file, disks, network card."""
+"""Whether the machine can be installed: memory, plan, answer file, disks."""
 
 from provd.domain.checks import Check, blocked, impossible, ok, warning
-from provd.domain.installation.network import is_virtual
 from provd.domain.installation.products import installer_release
 from provd.domain.machines.power import WakeOnLan
 from provd.domain.text import wording
@@ -9,7 +8,7 @@ from provd.images.installer_mode import version_of
 from provd.installer import memory
 from provd.installer.answer import ASSUMED_RELEASE
 from provd.installer.answer_preview import preview_answer
-from provd.preflight.facts import ExternalInstaller, Facts, listed
+from provd.preflight.facts import Facts, listed
 
 NEVER_SEEN = "has not reported its hardware yet"
 
@@ -27,23 +26,6 @@ def protection(facts: Facts) -> Check | None:
         else "Move provd to another machine first."
     )
     return impossible("protection", f"{facts.protected}.", advice=advice)
-
-
-def image(facts: Facts) -> Check:
-    match facts.image:
-        case None:
-            return impossible(
-                "image",
-                "No installer image yet.",
-                advice=f"Import an ISO of {facts.product.label} with `provd image import FILE.iso`, or"
-                " on the page Images.",
-            )
-        case ExternalInstaller(url):
-            return warning(
-                "image", "The installer comes from another web server, which provd did not check.", url
-            )
-        case release:
-            return ok("image", f"{facts.product.label} {release} will be installed.")
 
 
 def power(facts: Facts) -> Check | None:
@@ -112,62 +94,6 @@ def answer(facts: Facts) -> Check | None:
             "Correct the options of the host or its server type.",
         )
     return ok("answer", "The answer file is valid.", for_release)
-
-
-def nic(facts: Facts) -> Check | None:
-    if isinstance(facts.plan, str):
-        return None
-    wanted = facts.plan.management_nic or f"the network card {facts.host.mac}"
-    if facts.hardware is None:
-        return warning(
-            "nic",
-            f"The management interface is {wanted}, which provd has not seen yet.",
-            f"{facts.name} {NEVER_SEEN}",
-        )
-    evidence = "reported: " + listed([f"{link.name} ({link.mac})" for link in facts.hardware.links], 12)
-    link = facts.hardware.link_of(facts.plan.management_nic, facts.host.mac)
-    if link is None:
-        return blocked(
-            "nic",
-            f"The management interface is {wanted}, which the machine did not report at its last "
-            "installation.",
-            evidence,
-            "Correct management_nic in its server type, or register the host with its current MAC address.",
-        )
-    if facts.plan.address is None and link.mac != facts.host.mac:
-        return warning(
-            "nic",
-            f"The management interface is {link.name}, but the machine boots from {facts.host.mac}. With "
-            f"DHCP, the installer uses the interface with the default route. If that is not {link.name}, the "
-            "rebuild fails after the disks were erased.",
-            evidence,
-            f"Set a static address, or connect only {link.name} to a network with a gateway.",
-        )
-    return ok("nic", f"The management interface is {link.name} ({link.mac}).", evidence)
-
-
-def network(facts: Facts) -> Check:
-    """Never blocks: if the network of the profile fails, the host keeps that of the installer."""
-    interfaces = facts.profile.network
-    if interfaces is None:
-        return ok("network", "The host gets the bridge vmbr0 with its management interface.", "no profile")
-    names = [interface.name for interface in interfaces]
-    sentence = f"The profile sets up {listed(names)}."
-    if facts.hardware is None:
-        return ok("network", sentence, f"{facts.name} {NEVER_SEEN}")
-    reported = [link.name for link in facts.hardware.links]
-    evidence = f"reported: {listed(reported, 12)}"
-    cards = {name for interface in interfaces for name in (interface.name, *interface.lower)}
-    missing = sorted(cards - set(reported) - {name for name in names if is_virtual(name)})
-    if missing:
-        return warning(
-            "network",
-            f"The profile needs {listed(missing)}, which the machine did not report at its last "
-            "installation. Without it, the host keeps the network of the installer.",
-            evidence,
-            "Correct `network` in the profile.",
-        )
-    return ok("network", sentence, evidence)
 
 
 def _last_release(facts: Facts) -> str:

@@ -7,8 +7,9 @@ from provd.store.database import Db
 
 def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
     db.execute(
-        "INSERT INTO safeguards (operation_id, ceph, saved_settings, no_guests) VALUES (?, ?, ?, ?)",
-        (operation_id, wanted.ceph, wanted.saved_settings, wanted.no_guests),
+        "INSERT INTO safeguards (operation_id, ceph, saved_settings, no_guests, overridden)"
+        " VALUES (?, ?, ?, ?, ?)",
+        (operation_id, wanted.ceph, wanted.saved_settings, wanted.no_guests, " ".join(wanted.overridden)),
     )
 
 
@@ -17,7 +18,10 @@ def of(db: Db, operation_id: OperationId) -> Safeguards:
     if row is None:
         return Safeguards()
     return Safeguards(
-        ceph=bool(row["ceph"]), saved_settings=bool(row["saved_settings"]), no_guests=bool(row["no_guests"])
+        ceph=bool(row["ceph"]),
+        saved_settings=bool(row["saved_settings"]),
+        no_guests=bool(row["no_guests"]),
+        overridden=tuple(row["overridden"].split()),
     )
 
 

@@ -26,6 +26,7 @@ from provd.domain.checks import (
 from provd.domain.hosts import CLOCK_TOLERANCE
 from provd.domain.installation.products import Product
 from provd.domain.text.wording import duration
+from provd.images.files import IMPORT_AGAIN
 from provd.images.signed_loaders import SHIM
 from provd.netboot.shim_authorities import describe_authorities
 from provd.store import activity, hosts, images, inventory_outbox
@@ -142,10 +143,17 @@ def image(parts: Parts) -> Check:
     if elsewhere := parts.config.proxmox.installer_url:
         return ok("Image", f"Hosts download the installer from {elsewhere}.")
     products = {one.product for one in parts.server_types.current.values()} or {Product.PVE}
-    defaults = {one.product: one.name for one in parts.store.read(images.everything) if one.is_default}
+    defaults = {one.product: one for one in parts.store.read(images.everything) if one.is_default}
     if missing := ", ".join(sorted(one.label for one in products - defaults.keys())):
         return blocked("Image", f"No image of {missing} yet.", advice="Import an ISO on the page Images.")
-    return ok("Image", f"Rebuilds install {', '.join(sorted(defaults.values()))}.")
+    files = parts.image_jobs.library.files
+    if problems := [problem for product in sorted(products) if (problem := files.problem(defaults[product]))]:
+        return blocked("Image", " ".join(problems), advice=IMPORT_AGAIN)
+    return ok("Image", f"Rebuilds install {', '.join(sorted(one.name for one in defaults.values()))}.")
+
+
+def sealing_key(parts: Parts) -> Check:
+    return parts.store.read_cached(parts.sealed_values.check)
 
 
 def server_types(parts: Parts) -> Check:
@@ -276,5 +284,6 @@ CHECKS: tuple[Callable[[Parts], Check], ...] = (
     inventory,
     notifications,
     credentials,
+    sealing_key,
     machines,
 )

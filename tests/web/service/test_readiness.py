@@ -56,6 +56,7 @@ async def test_a_new_installation(parts: Parts) -> None:
         "Inventory": "ok",
         "Notifications": "ok",
         "Credentials": "ok",
+        "Sealing key": "ok",
         "Machines": "warning",
     }
     assert found["Cluster"]["href"] == "/cluster"

@@ -1,0 +1,54 @@
+"""Whether there is an installer, and a running member can download it."""
+
+from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
+from provd.images.files import IMPORT_AGAIN
+from provd.preflight.facts import ExternalInstaller, Facts
+
+
+def image(facts: Facts) -> Check:
+    if facts.comeback.image_problem:
+        return impossible("image", facts.comeback.image_problem, advice=IMPORT_AGAIN)
+    match facts.image:
+        case None:
+            return impossible(
+                "image",
+                "No installer image yet.",
+                advice=f"Import an ISO of {facts.product.label} with `provd image import FILE.iso`, or"
+                " on the page Images.",
+            )
+        case ExternalInstaller(url):
+            return warning(
+                "image", "The installer comes from another web server. provd did not check its content.", url
+            )
+        case release:
+            return ok("image", f"{facts.product.label} {release} will be installed.")
+
+
+def download(facts: Facts) -> Check | None:
+    error = facts.comeback.download_error
+    if error is None and facts.comeback.unread:
+        return unknown(
+            "download",
+            f"provd could not test whether {facts.name} can download the installer.",
+            facts.comeback.unread,
+            "Check provd's SSH access with `provd cluster check`.",
+        )
+    if error is None:
+        return None
+    who = facts.name if facts.credentials.ssh_key else "provd's own machine"
+    if error:
+        key = "proxmox.installer_url" if isinstance(facts.image, ExternalInstaller) else "server.image_url"
+        return blocked(
+            "download",
+            f"The download of the installer failed on {who}.",
+            error,
+            f"Check server.public_url, {key}, firewalls and provd's log. If the machine boots in another "
+            "network that reaches these addresses, rebuild it anyway.",
+        )
+    if not facts.credentials.ssh_key:
+        return warning(
+            "download",
+            f"The installer is available, but provd cannot test whether {facts.name} reaches it.",
+            advice="Set credentials.cluster_ssh_key_file.",
+        )
+    return ok("download", f"{who} reaches provd and has downloaded a piece of each installer file.")

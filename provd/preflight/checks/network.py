@@ -1,0 +1,241 @@
+"""Whether the new system will have its network cards, its address, and one in each corosync network."""
+
+from collections.abc import Sequence
+from ipaddress import ip_interface
+
+from attrs import evolve
+
+from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
+from provd.domain.cluster.links import (
+    CorosyncLink,
+    Fit,
+    HostAddress,
+    assign,
+    corosync_links,
+    fit,
+    host_addresses,
+)
+from provd.domain.errors import Invalid
+from provd.domain.hosts import StaticAddress
+from provd.domain.installation.install_plan import check_plan
+from provd.domain.installation.network import (
+    IPInterface,
+    Management,
+    address_in,
+    is_network,
+    is_virtual,
+)
+from provd.preflight.facts import Facts, listed
+from provd.profile.cards import Card
+
+# --- network cards ---
+
+
+def nic(facts: Facts) -> Check | None:
+    if isinstance(facts.plan, str):
+        return None
+    if facts.comeback.unread:
+        return _unread("nic", facts)
+    wanted = facts.plan.management_nic or f"the network card {facts.host.mac}"
+    cards, card = _cards(facts), _management_card(facts)
+    if cards is None:
+        message = f"The management interface is {wanted}, which provd has not seen yet."
+        return warning("nic", message, _reported(facts))
+    if card is None:
+        return blocked(
+            "nic",
+            f"The management interface is {wanted}, which {_lacks(facts)}.",
+            _reported(facts),
+            "Correct or remove management_nic in its server type."
+            if facts.plan.management_nic
+            else "Register the host with its current MAC address.",
+        )
+    name = card.new_name or card.name
+    if facts.plan.address is None and kept_address(facts) is None and card.mac != facts.host.mac:
+        return warning(
+            "nic",
+            f"The management interface is {name}, but the machine boots from {facts.host.mac}. With "
+            f"DHCP, the installer uses the interface with the default route. If that is not {name}, the "
+            "rebuild fails after the disks were erased.",
+            _reported(facts),
+            f"Set a static address, or connect only {name} to a network with a gateway.",
+        )
+    return ok("nic", f"The management interface is {name} ({card.mac}).", _reported(facts))
+
+
+def profile(facts: Facts) -> Check:
+    interfaces, cards = facts.profile.network, _cards(facts)
+    if interfaces is None:
+        return ok("network", "The host gets the bridge vmbr0 with its management interface.", "no profile")
+    if facts.comeback.unread:
+        return _unread("network", facts)
+    used = {name.partition(".")[0] for one in interfaces for name in (one.name, *one.lower)}
+    needed = {name for name in used if not is_virtual(name)}
+    if cards is None:
+        message = f"The profile needs {listed(sorted(needed))}, which provd has not seen yet."
+        return warning("network", message, _reported(facts))
+    if missing := sorted(needed - {card.new_name for card in cards}):
+        adopt = f", or run `provd host adopt {facts.name}`" if facts.comeback.cards else ""
+        return (warning if facts.member is None else blocked)(
+            "network",
+            f"The profile needs {listed(missing)}, which {_lacks(facts)}. The host would get only the "
+            "network of the installer.",
+            _reported(facts),
+            f"Correct `network` in the profile{adopt}.",
+        )
+    return ok("network", f"The profile sets up {listed([one.name for one in interfaces])}.", _reported(facts))
+
+
+def _cards(facts: Facts) -> Sequence[Card] | None:
+    """Those of the running member, else those of the last hardware report."""
+    if facts.comeback.cards or facts.hardware is None:
+        return facts.comeback.cards or None
+    return [Card(name=link.name, mac=link.mac, new_name=link.name) for link in facts.hardware.links]
+
+
+def _management_card(facts: Facts) -> Card | None:
+    name = None if isinstance(facts.plan, str) else facts.plan.management_nic
+    cards = _cards(facts) or ()
+    return next((one for one in cards if (one.new_name == name if name else one.mac == facts.host.mac)), None)
+
+
+def _lacks(facts: Facts) -> str:
+    if facts.comeback.cards:
+        return "the new system will not have"
+    return "the machine did not report at its last installation"
+
+
+def _reported(facts: Facts) -> str:
+    cards = _cards(facts)
+    if cards is None:
+        return f"{facts.name} has not reported its hardware yet"
+    return f"reported: {listed([str(card) for card in cards], 12)}"
+
+
+def _unread(name: str, facts: Facts) -> Check:
+    return unknown(
+        name,
+        f"provd could not read the network cards of {facts.name}.",
+        facts.comeback.unread,
+        "Check provd's SSH access with `provd cluster check`.",
+    )
+
+
+# --- the management address ---
+
+
+def kept_address(facts: Facts) -> StaticAddress | None:
+    """The address of a member that was set up by hand, if the installer can set it up again."""
+    address, card = facts.comeback.address, _management_card(facts)
+    if (
+        address is None
+        or isinstance(facts.plan, str)
+        or facts.plan.address
+        or address.cidr.ip == facts.host.ip
+    ):
+        return None
+    if card is None or (card.new_name or card.name) not in facts.comeback.management_ports:
+        return None
+    try:
+        check_plan(evolve(facts.plan, address=address))
+    except Invalid:
+        return None
+    return address
+
+
+def member_address(facts: Facts) -> Check | None:
+    """The check `address` for a member whose address is neither configured nor from its last rebuild."""
+    static, wanted = facts.comeback.address, facts.host.options.address
+    if facts.member is None:
+        return None
+    present = static.cidr.ip if static else facts.member.address if facts.member.online else None
+    if present is None or present == (wanted.cidr.ip if wanted else facts.host.ip):
+        return None
+    if wanted is not None:
+        return warning("address", f"{facts.name} moves from {present} to {wanted.cidr.ip}.")
+    if kept_address(facts) is not None:
+        return ok("address", f"{facts.name} keeps {present}. The rebuild saves it as the option `address`.")
+    return (warning if static is None else blocked)(
+        "address",
+        f"{facts.name} has the address {present}, but the new system takes the one that DHCP offers.",
+        "provd could not read a static address on it"
+        if static is None
+        else f"the installer cannot set it up on {listed(sorted(facts.comeback.management_ports))}",
+        "Set the host's option `address` and the right management_nic, or reserve the address in DHCP.",
+    )
+
+
+# --- corosync ---
+
+
+def links(facts: Facts) -> Check | None:
+    """A member needs one address for each corosync link, from which it reaches the others on that link."""
+    if facts.rest is None or not facts.rest.nodes:
+        return None
+    names = facts.comeback.names
+    if isinstance(names, str):
+        return unknown(
+            "links",
+            "provd could not resolve the host names in corosync.conf, which the new system needs.",
+            names,
+            "Add them to /etc/hosts on all members, or replace them with addresses.",
+        )
+    if not any(node.links for node in facts.rest.nodes):
+        return unknown("links", "provd could not read the corosync links of the cluster.")
+    wanted = corosync_links(facts.rest, names)
+    try:
+        planned, addresses = _planned_addresses(facts)
+    except Invalid as exc:
+        return blocked("links", f"The network of the profile does not fit: {exc}.", advice="Correct it.")
+    chosen = assign(wanted, addresses)
+    has = listed([str(one.interface or "one from DHCP") for one in addresses])
+    evidence = f"links {', '.join(str(link.number) for link in wanted)}; addresses of the host: {has}"
+    adopt = f", or run `provd host adopt {facts.name}`" if facts.comeback.cards else ""
+    advice = f"Give it an address there with `network` in its profile{adopt}."
+    if missing := [str(link) for link in wanted if link.number not in chosen]:
+        message = f"{facts.name} will have no address in the network of corosync {' and '.join(missing)}."
+        # Only the operator knows in which network the address from DHCP will be.
+        may_fit = (
+            len(missing) == 1 and facts.host.options.address is None and addresses[0] not in chosen.values()
+        )
+        routed = " Name a routed address in its option `links` too."
+        return (blocked if may_fit else impossible)("links", message, evidence, advice + routed)
+    used = {one.interface.ip for one in chosen.values() if one.interface}
+    if extra := [str(one) for one in facts.host.options.links or () if one not in used]:
+        message = f"The cluster has no corosync link for {listed(extra)}."
+        return impossible("links", message, evidence, "Remove it from the host's option `links`.")
+    for link in wanted:
+        if doubt := _doubt(facts, link, chosen[link.number], planned):
+            return (warning if facts.member is None else blocked)("links", doubt, evidence, advice)
+    hosts = f" provd adds {listed(names)} to its /etc/hosts if it cannot resolve them." if names else ""
+    return ok("links", f"The host has an address for each corosync link.{hosts}", evidence)
+
+
+def _planned_addresses(facts: Facts) -> tuple[Sequence[IPInterface], Sequence[HostAddress]]:
+    """The addresses that the new system sets up, and its choices for corosync. Raises `Invalid`."""
+    static = facts.host.options.address or facts.comeback.address
+    planned, declared = [static.cidr] if static else [], []
+    for interface in facts.profile.network or ():
+        if isinstance(address := interface.address, IPInterface):
+            planned.append(
+                address_in(address, Management(static.cidr, static.gateway)) if static else address
+            )
+            if interface.corosync_link:
+                declared.append(planned[-1].ip)
+    options = facts.host.options.links
+    # With DHCP, the host's number in a network of the profile is known only from this option.
+    for ip in options or ():
+        planned = [
+            ip_interface((ip, one.network.prefixlen)) if is_network(one) and ip in one.network else one
+            for one in planned
+        ]
+    management = static.cidr.ip if static else None
+    return planned, host_addresses(planned, management, declared if options is None else options)
+
+
+def _doubt(facts: Facts, link: CorosyncLink, address: HostAddress, planned: Sequence[IPInterface]) -> str:
+    if address.interface is None or fit(link, address) is not Fit.DECLARED:
+        return ""
+    if address.interface not in planned:
+        return f"No interface of the new system gets {address.interface.ip}, its address for corosync {link}."
+    return f"{address.interface} is not in the network of corosync {link}, and provd sets up no route there."
