@@ -30,7 +30,7 @@ from provd.preflight.checks.membership import other_member
 from provd.preflight.collect import Preflight
 from provd.preflight.protection import Protection
 from provd.store import hosts
-from provd.store.cluster import departures, member_machines, safeguards
+from provd.store.cluster import departures, safeguards
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import wipes
 
@@ -146,7 +146,7 @@ class DecommissionStarter:
         survey, member = lookup.survey, lookup.node(host.hostname)
         if isinstance(survey, str):
             raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
-        self._check_machine(host, lookup, wipe=wipe)
+        _check_machine(host, lookup, wipe=wipe)
         disks = self._fleet.store.read(lambda db: known_disks(db, host.id)) if wipe else None
         wanted = Safeguards(no_guests=wipe or (member is not None and member.online))
         options = OperationOptions(member=member, drain=self._drain, disks=disks, safeguards=wanted)
@@ -160,18 +160,6 @@ class DecommissionStarter:
         if password is not None:
             self._passwords.give(operation.id, password)
         return operation
-
-    def _check_machine(self, host: Host, lookup: Lookup, *, wipe: bool) -> None:
-        """Raises `Conflict` if the name of the host and its MAC address may mean two machines."""
-        other = other_member(host.hostname, lookup)
-        if other is not None and (other.blocks if wipe else other.final):
-            raise Conflict(f"{other.message} {other.advice}")
-        for one in self._fleet.store.read(member_machines.current) if wipe else ():
-            if one.is_called(host.hostname) and one.machine.links and not one.machine.has(host.mac):
-                raise Conflict(
-                    f"{one} has no network card {host.mac}, so provd would erase another machine. Remove it "
-                    "without erasing its disks, or register it with its own MAC address"
-                )
 
     def _must_move_guests(self, host: Host, member: Node, survey: Survey, *, wipe: bool) -> bool:
         """Raises `Conflict` if they cannot move, or if Ceph needs the member."""
@@ -195,6 +183,18 @@ class DecommissionStarter:
         asked = await self._connection.member(password, avoid={host.hostname})
         cluster = await read_cluster(asked)
         return cluster.node(host.hostname) if cluster is not None else None
+
+
+def _check_machine(host: Host, lookup: Lookup, *, wipe: bool) -> None:
+    """Raises `Conflict` if the name of the host and its MAC address may mean two machines."""
+    other = other_member(host.hostname, lookup)
+    if other is not None and (other.blocks if wipe else other.final):
+        raise Conflict(f"{other.message} {other.advice}")
+    if wipe and lookup.namesake.links and not lookup.namesake.has(host.mac):
+        raise Conflict(
+            f"the member {host.hostname} has no network card {host.mac}, so provd would erase another "
+            "machine. Remove it without erasing its disks, or register it with its own MAC address"
+        )
 
 
 def _check_can_leave(survey: Survey, member: Node) -> None:

@@ -78,6 +78,7 @@ def with_ceph(**changes):
         ("system", evolve(READ, risks=Risks(guests={101})), Result.UNKNOWN),
         ("keys", evolve(READ, risks=Risks(keys={"tank": "/root/key"})), Result.BLOCKED),
         ("qdevice", evolve(READ, risks=Risks(qdevice=True)), "final"),
+        ("name", evolve(GOOD, lookup=Lookup(namesake=Identity(links=HARDWARE.links[1:]))), Result.BLOCKED),
         ("backups", evolve(GOOD, listed_backups=2), Result.BLOCKED),
         ("machine", evolve(GOOD, survey=None, lookup=Lookup(survey="down")), Result.UNKNOWN),
         ("ceph", evolve(READ, contents={**CONTENTS, "/dev/nvme0n1": [CEPH]}), "final"),

@@ -31,11 +31,15 @@ def backups(request: Request) -> Any:
     return [{"volid": f"local:backup/{file.name}", "content": "backup"} for file in found]
 
 
+def default_mac(nodeid: int) -> str:
+    """The only card of a member without a simulated machine."""
+    return f"02:00:00:00:ee:{nodeid:02x}"
+
+
 def _cards(request: Request) -> dict[str, str]:
-    """A member without a simulated machine has one card."""
     cards = (device.parent for device in _files(request, "sys/class/net/*/device"))
     found = {card.name: (card / "address").read_text().strip() for card in cards}
-    return found or {"eno1": f"02:00:00:00:ee:{request.state.nodes[request.arguments['node']].nodeid:02x}"}
+    return found or {"eno1": default_mac(request.state.nodes[request.arguments["node"]].nodeid)}
 
 
 def _files(request: Request, pattern: str) -> list[Path]:

@@ -1,7 +1,7 @@
 """Reads the network cards of a member through the API, which has no field for their addresses.
 
 Proxmox VE 9 lists the alternative names of each card, and udev makes one of them from its address. Otherwise
-the system report has the output of `ip address`, but it takes several seconds (pve-manager 9.2).
+the system report has the output of `ip address`, but it takes 10 seconds or more (pve-manager 9.2).
 """
 
 import re
@@ -22,15 +22,9 @@ _IP_ADDRESS = re.compile(
 
 
 async def read_cards(member: Member, node: str) -> tuple[Link, ...]:
-    """At least one. Raises `ClusterFailed`."""
-    path = f"/nodes/{quote(node, safe='')}"
-    asked = f"{member.name}{path}"
-    cards = parse_network(await member.get(f"{path}/network"), f"{asked}/network")
-    return cards or parse_report(await member.get(f"{path}/report"), f"{asked}/report")
-
-
-def parse_network(data: object, asked: str) -> tuple[Link, ...]:
-    """Empty unless the names have the addresses of all cards."""
+    """Empty unless the names have the addresses of all cards. Raises `ClusterFailed`."""
+    path = f"/nodes/{quote(node, safe='')}/network"
+    data, asked = await member.get(path), f"{member.name}{path}"
     cards = []
     for row in rows(data, asked):
         if row.get("type") != "eth" or not row.get("exists"):
@@ -44,7 +38,10 @@ def parse_network(data: object, asked: str) -> tuple[Link, ...]:
     return tuple(cards)
 
 
-def parse_report(data: object, asked: str) -> tuple[Link, ...]:
+async def read_cards_in_report(member: Member, node: str) -> tuple[Link, ...]:
+    """At least one. Raises `ClusterFailed`."""
+    path = f"/nodes/{quote(node, safe='')}/report"
+    data, asked = await member.get(path), f"{member.name}{path}"
     found = _IP_ADDRESS.findall(data) if isinstance(data, str) else []
     if not found:
         raise unexpected(asked, "no network card")

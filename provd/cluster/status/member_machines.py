@@ -5,15 +5,15 @@ from contextlib import suppress
 from datetime import timedelta
 
 import trio
-from attrs import evolve, frozen
+from attrs import evolve, field, frozen
 
 from provd.cluster.api.member import check_certificate
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
-from provd.cluster.status.cards import read_cards
+from provd.cluster.status.cards import read_cards, read_cards_in_report
 from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.recognition import Lookup, MemberMachine
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.machines.identity import Identity
 from provd.domain.text.secrets import Secret
@@ -28,6 +28,8 @@ REFRESH_SECONDS = 5.0
 """How long a registration waits for the cluster."""
 PROBE_SECONDS = 5.0
 READ_AGAIN = timedelta(days=1)
+REPORT_AGAIN_SECONDS = 600.0
+"""Pause after a system report that failed. Each one occupies one of the three API workers of its node."""
 AT_ONCE = 4
 
 
@@ -36,6 +38,7 @@ class MemberMachines:
     store: Store
     connection: ClusterConnection
     admin: ClusterAdmin
+    _next_report: dict[str, float] = field(init=False, factory=dict)
 
     async def look_up(self, host: Host, survey: Survey | str | None, password: Secret | None) -> Lookup:
         """Search the machine of `host` among the members. `survey` is as in `Lookup`."""
@@ -44,7 +47,9 @@ class MemberMachines:
             unread = await self.learn(survey.cluster, password)
         elif survey is None and self.store.read(member_machines.current):
             await self.store.write(member_machines.retire)
+        current = self.store.read(member_machines.current)
         return Lookup(
+            namesake=next((one.machine for one in current if one.is_called(host.hostname)), Identity()),
             survey=survey,
             found=self.store.read(lambda db: member_machines.of_host(db, host)),
             unread={name: why for name, why in unread.items() if name.lower() != host.hostname.lower()},
@@ -53,9 +58,11 @@ class MemberMachines:
     async def refresh(self) -> None:
         """Learn what the cluster tells within a short time. The checks report what is missing."""
         with trio.move_on_after(REFRESH_SECONDS), suppress(ClusterFailed):
-            await self.learn(await self.admin.cluster(None))
+            await self.learn(await self.admin.cluster(None), quickly=True)
 
-    async def learn(self, cluster: Cluster, password: Secret | None = None) -> Mapping[str, str]:
+    async def learn(
+        self, cluster: Cluster, password: Secret | None = None, *, quickly: bool = False
+    ) -> Mapping[str, str]:
         """Read new members, and the others once a day. Returns why the cards of some are still unknown."""
         if self.store.read(lambda db: set(_listed(db, cluster)) != set(member_machines.everyone(db))):
             await self.store.write(lambda db: member_machines.replace_all(db, _listed(db, cluster)))
@@ -67,11 +74,10 @@ class MemberMachines:
             reasons[member.name] = f"no response within {READ_SECONDS:.0f} s"
             try:
                 async with limit:
-                    seen = evolve(member, machine=await self._read(member, password), read_at=now())
-            except ClusterFailed as exc:
+                    machine = await self._read(member, password, quickly=quickly)
+                await self.store.write(lambda db: _update(db, member, machine))
+            except (ClusterFailed, StoreUnavailable) as exc:
                 reasons[member.name] = str(exc)
-            else:
-                await self.store.write(lambda db: _update(db, member, seen))
 
         with trio.move_on_after(READ_SECONDS):
             async with trio.open_nursery() as nursery:
@@ -95,12 +101,23 @@ class MemberMachines:
                 return True
         return False
 
-    async def _read(self, member: MemberMachine, password: Secret | None) -> Identity:
+    async def _read(self, member: MemberMachine, password: Secret | None, *, quickly: bool) -> Identity:
         """Only SSH has the serial numbers. Raises `ClusterFailed`."""
         machine = await self.admin.machine_of(member.name)
         if machine is not None and machine.identity.links:
             return evolve(machine.identity, disks=())
-        cards = await read_cards(await self.connection.member(password), member.name)
+        asked = await self.connection.member(password)
+        cards = await read_cards(asked, member.name)
+        if not cards and member.machine.links:
+            return member.machine
+        if not cards:
+            if quickly or trio.current_time() < self._next_report.get(member.name, 0):
+                raise ClusterFailed("provd could read them neither over SSH nor from its system report")
+            try:
+                cards = await read_cards_in_report(asked, member.name)
+            finally:
+                if not cards:
+                    self._next_report[member.name] = trio.current_time() + REPORT_AGAIN_SECONDS
         is_same = any(member.machine.has(card.mac) for card in cards)
         return evolve(member.machine if is_same else Identity(), links=cards)
 
@@ -120,7 +137,7 @@ def _installed(db: Db, member: MemberMachine) -> Identity:
     return Identity()
 
 
-def _update(db: Db, before: MemberMachine, after: MemberMachine) -> None:
+def _update(db: Db, before: MemberMachine, machine: Identity) -> None:
     """The member may have left or been rebuilt while provd read it."""
     if before in member_machines.current(db):
-        member_machines.put(db, after)
+        member_machines.put(db, evolve(before, machine=machine, read_at=now()))

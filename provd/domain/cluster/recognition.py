@@ -48,6 +48,8 @@ class Lookup:
     survey: Survey | str | None = None
     """Or the reason why there is none. None: provd has no cluster."""
     found: Recognized | None = None
+    namesake: Identity = Factory(Identity)
+    """The machine of the member that has the name of the host, as far as it is known."""
     unread: Mapping[str, str] = MappingProxyType({})
     """Members with other names whose cards are unknown, each with the reason."""
 

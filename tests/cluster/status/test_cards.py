@@ -3,7 +3,7 @@
 import pytest
 
 from cluster.status.test_survey import answering
-from provd.cluster.status.cards import read_cards
+from provd.cluster.status.cards import read_cards, read_cards_in_report
 from provd.domain.errors import ClusterFailed
 
 CARD = {"iface": "eno1", "type": "eth", "exists": 1}
@@ -19,7 +19,8 @@ REPORT = """\
 
 
 async def macs(network, report):
-    cards = await read_cards(answering({"/nodes/a/network": network, "/nodes/a/report": report}), "a")
+    member = answering({"/nodes/a/network": network, "/nodes/a/report": report})
+    cards = await read_cards(member, "a") or await read_cards_in_report(member, "a")
     return [str(card.mac) for card in cards]
 
 
