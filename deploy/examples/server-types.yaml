@@ -24,6 +24,10 @@ server_types:
     # The keys below are optional and override those in provisioning.yaml.
     filesystem: zfs
     raid: raid1
+    # The installer's options for the file system: lvm (ext4 and xfs), zfs or btrfs. See deploy/docs/disks.md.
+    zfs: {ashift: 12, compress: lz4}
+    lvm: {}
+    btrfs: {}
     # What to install: pve, pbs, pmg or pdm.
     product: pve
     # For the kernel of the installer, for example for a black screen or a serial console. Proxmox VE keeps them.

@@ -18,6 +18,15 @@ from provd.config.yaml_file import Document
 from provd.domain.errors import ConfigError, Invalid, Problem
 from provd.domain.hosts import AddressPool, Host, Membership, parse_hostname
 from provd.domain.installation import install_plan
+from provd.domain.installation.disk_options import (
+    DEFAULT_BTRFS,
+    DEFAULT_LVM,
+    DEFAULT_ZFS,
+    BtrfsOptions,
+    LvmOptions,
+    ZfsOptions,
+    options_key,
+)
 from provd.domain.installation.products import Product
 from provd.domain.installation.profile import NO_PROFILE, KernelArgument, Profile
 from provd.domain.machines.power import PowerDriver
@@ -66,6 +75,10 @@ class ServerType:
     """All disks of a RAID, including the boot disk. Empty: only the boot disk."""
     filesystem: Filesystem | None = None
     raid: Raid | None = None
+    lvm: LvmOptions = DEFAULT_LVM
+    """Sizes for ext4 and xfs."""
+    zfs: ZfsOptions = DEFAULT_ZFS
+    btrfs: BtrfsOptions = DEFAULT_BTRFS
     timezone: Timezone | None = None
     keyboard: Keyboard | None = None
     country: Country | None = None
@@ -88,6 +101,9 @@ class ServerType:
             yield ("installer_arguments",), "must not have initrd=, which depends on the boot loader"
         if self.filesystem and self.raid and self.raid not in install_plan.RAIDS[self.filesystem]:
             yield ("raid",), f"is not a RAID level of {self.filesystem}"
+        for key, unset in (("lvm", DEFAULT_LVM), ("zfs", DEFAULT_ZFS), ("btrfs", DEFAULT_BTRFS)):
+            if self.filesystem and getattr(self, key) != unset and key != options_key(self.filesystem):
+                yield (key,), f"is not for {self.filesystem}"
         if self.profile != NO_PROFILE and self.product is not Product.PVE:
             yield ("profile",), f"is for {Product.PVE.label} only, not for {self.product.label}"
         for number, driver in enumerate(self.power):

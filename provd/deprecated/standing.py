@@ -1,6 +1,7 @@
 """The deprecated summaries of a host and an operation: what their pages show, as JSON."""
 
 from provd.deprecated import fields
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation
 from provd.store import activity, inventory_outbox
@@ -22,6 +23,7 @@ def host_standing(parts: Parts, host: Host) -> View:
     facts = facts_of(parts, host, plan)
     summary = outlook(facts)
     disks = () if isinstance(plan, str) else plan.disks
+    shown = DiskSelection.shown(disks, reported.hardware.disks if reported else None)
     return {
         "host": one_host(parts, host),
         "outlook": {
@@ -40,7 +42,7 @@ def host_standing(parts: Parts, host: Host) -> View:
             **blocked(facts),
         },
         "installation": installation(plan),
-        "erases": [reported.hardware.describe_disk(name) if reported else name for name in disks],
+        "erases": [disk.described for disk in shown.chosen] or list(disks),
         "machine": machine_view(host, reported, ()),
         "inventory": inventory(host, read(lambda db: inventory_outbox.of_host(db, host.id))),
     }

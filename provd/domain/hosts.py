@@ -10,6 +10,7 @@ from typing import NewType, TypeVar
 from attrs import field, frozen
 
 from provd.domain.errors import Invalid, Problem
+from provd.domain.installation.layout import Layout
 from provd.domain.installation.products import Product
 from provd.domain.installation.profile import Profile
 from provd.domain.lifecycle import State
@@ -235,6 +236,9 @@ class Host:
 
     protected: str = ""
     """Why an operator does not want it to be rebuilt. Empty: it may be."""
+
+    layout: Layout | None = None
+    """How it was installed when a rebuild last found it running."""
 
     def is_armed(self, at: datetime) -> bool:
         """Whether the installer may be offered at the time `at`.

@@ -11,6 +11,7 @@ from provd.domain.cluster.cluster import Node
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
 from provd.domain.hosts import HostId, OperationId, StaticAddress
+from provd.domain.installation.layout import Layout
 from provd.domain.lifecycle import BOOTS, REBUILD_STATES, SETTLED, Boots, State
 from provd.domain.machines.identity import Identity
 from provd.domain.machines.wipe import WipedDisk
@@ -83,6 +84,8 @@ class OperationOptions:
     """The blocking checks that the operator overrode."""
     disks: tuple[WipedDisk, ...] | None = None
     """The known disks that a wipe erases or keeps. None: another kind of operation."""
+    layout: Layout | None = None
+    """How the host was installed."""
     system_disks: DiskSelection | None = None
     """The disks that the checks of a rebuild have shown."""
     test_minutes: int = 0

@@ -6,11 +6,13 @@ installer 8.4 to 9.2.
 """
 
 import tomli_w
+from attrs import asdict
 
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import CannotInstall, Invalid
 from provd.domain.hosts import Mac
-from provd.domain.installation.install_plan import RAIDS, InstallPlan, check_plan
+from provd.domain.installation.disk_options import options_key
+from provd.domain.installation.install_plan import InstallPlan, check_plan
 from provd.domain.machines.hardware import Link
 from provd.domain.text import wording
 from provd.domain.text.secrets import Secret
@@ -119,8 +121,9 @@ def _network(plan: InstallPlan, machine: SystemInfo, boot_mac: Mac) -> Table:
 
 def _disk_setup(plan: InstallPlan, disks: DiskSelection) -> Table:
     table: Table = {"filesystem": plan.filesystem, **disk_selector(disks)}
-    if RAIDS[plan.filesystem]:
-        table[plan.filesystem] = {"raid": plan.raid}
+    options = {"raid": plan.raid, **(asdict(plan.disk_options) if plan.disk_options else {})}
+    if given := {key.replace("_", "-"): value for key, value in options.items() if value is not None}:
+        table[options_key(plan.filesystem)] = given
     return table
 
 

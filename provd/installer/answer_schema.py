@@ -19,6 +19,7 @@ from provd.config.fields import machine_address
 from provd.domain.errors import Invalid, Problem
 from provd.domain.hosts import IPAddress, IPInterface
 from provd.domain.installation import install_plan
+from provd.domain.installation.disk_options import BtrfsOptions, LvmOptions, ZfsOptions
 from provd.domain.installation.timezones import TIMEZONE_SINCE
 from provd.domain.text import wording
 from provd.domain.text.input_parser import InputErrors, new_parser, parse, show_path
@@ -132,7 +133,13 @@ class Network:
 
 
 @frozen(kw_only=True)
-class RaidOptions:
+class ZfsTable(ZfsOptions):
+    raid: str
+    arc_max: Annotated[int | None, override(rename="arc-max")] = None
+
+
+@frozen(kw_only=True)
+class BtrfsTable(BtrfsOptions):
     raid: str
 
 
@@ -141,8 +148,9 @@ class DiskSetup:
     filesystem: Annotated[str, one_of(*install_plan.RAIDS)]
     disks: Annotated[tuple[Annotated[str, whole_path], ...], override(rename="disk-list")] = ()
     filter: Annotated[Mapping[str, str], one_property_each] | None = None
-    zfs: RaidOptions | None = None
-    btrfs: RaidOptions | None = None
+    lvm: LvmOptions | None = None
+    zfs: ZfsTable | None = None
+    btrfs: BtrfsTable | None = None
 
     def validation_errors(self) -> Iterator[Problem]:
         if bool(self.disks) == bool(self.filter):
@@ -161,6 +169,8 @@ class DiskSetup:
                 yield ("disk-list",), f"must name {levels[options.raid]} disks or more for {options.raid}"
             elif options is not None and options.raid == "raid10" and count % 2:
                 yield ("disk-list",), "must name an even number of disks for raid10"
+        if levels and self.lvm is not None:
+            yield ("lvm",), f"is not for {self.filesystem}"
         if not levels and count != 1:
             yield ("disk-list",), f"must name one disk for {self.filesystem}, not {count}"
 

@@ -1,18 +1,27 @@
-"""Builds the installation plan from the host's options, its server type and the defaults, in this order."""
+"""Builds the installation plan from the host's options, its server type, the way it was installed, and the
+defaults, in this order."""
 
-from attrs import evolve
+from attrs import asdict, evolve
 
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Host, Membership
-from provd.domain.installation.install_plan import InstallPlan, check_plan
+from provd.domain.installation.disk_options import options_key
+from provd.domain.installation.install_plan import RAIDS, InstallPlan, check_plan
+from provd.domain.installation.layout import Layout
 from provd.domain.installation.products import Product
 
 
 def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPlan:
     """Raises `Invalid` if the combination is invalid, e.g. a mirror with one disk."""
-    layers = (host.options, server_type, config.install)
+    old = _fitting(host.layout or Layout(), server_type, host)
+    layers = (host.options, server_type, old, config.install)
+    filesystem = _first("filesystem", *layers)
+    key = options_key(filesystem)
+    given = {name: value for name, value in asdict(getattr(server_type, key)).items() if value is not None}
+    # The sizes of volumes depend on each other, so old and configured ones are not mixed.
+    options = server_type.lvm if given and key == "lvm" else evolve(getattr(old, key), **given)
     product = host.options.product or server_type.product
     if host.options.cluster is Membership.JOIN and product is not Product.PVE:
         raise Invalid(f"must be none: {product.label} cannot join a cluster", "cluster")
@@ -24,9 +33,10 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         keyboard=_first("keyboard", *layers),
         timezone=_first("timezone", *layers),
         mailto=_first("mailto", *layers),
-        filesystem=_first("filesystem", *layers),
+        filesystem=filesystem,
+        disk_options=options,
         raid=_first_or_none("raid", *layers),
-        disks=_first_or_none("disks", host.options, server_type) or (server_type.boot_disk,),
+        disks=_first_or_none("disks", host.options, server_type, old) or (server_type.boot_disk,),
         installer_arguments=server_type.installer_arguments,
         management_nic=server_type.management_nic,
         address=host.options.address,
@@ -37,6 +47,20 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         plan = evolve(plan, raid=None)  # the inherited value is for another file system
     check_plan(plan)
     return plan
+
+
+def _fitting(old: Layout, server_type: ServerType, host: Host) -> Layout:
+    """What is left of the old layout beside the file system, RAID and disks that the operator has chosen."""
+    chosen = (host.options, server_type)
+    filesystem, raid = _first_or_none("filesystem", *chosen), _first_or_none("raid", *chosen)
+    count = len(_first_or_none("disks", *chosen) or old.disks)
+    same_product = (host.options.product or server_type.product) is Product.PVE
+    if same_product and not old.obstacle and filesystem in (None, old.filesystem):
+        if count == len(old.disks) and raid in (None, old.raid):
+            return old if count > 1 else evolve(old, disks=())
+        if old.raid and (raid in RAIDS[old.filesystem or ""] or (raid is None and count == 1)):
+            return evolve(old, raid="raid0", disks=())
+    return Layout(domain=old.domain, timezone=old.timezone)
 
 
 def plan_or_reason(config: Config, server_type: ServerType | None, host: Host) -> InstallPlan | str:

@@ -153,6 +153,7 @@ class RebuildStarter:
             keep_entry=request.keep_entry,
             test_minutes=request.test_minutes,
             trust_first_machine=request.trust_first_machine,
+            layout=facts.host.layout,
             system_disks=facts.disk_selection,
             kept_address=kept_address(facts),
             overridden=report.blockers,
@@ -211,6 +212,8 @@ class Rebuild:
         rejoins.forget(change.db, host.id)
         _expect_machine(change, host, operation, options)
         self.keys.create(change, operation)
+        if options.layout is not None:
+            hosts.set_layout(change.db, host.id, options.layout)
         if options.system_disks is not None:
             disk_selections.put(change.db, operation.id, options.system_disks)
         if not self.config.proxmox.installer_url:

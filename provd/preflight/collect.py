@@ -115,6 +115,9 @@ class Preflight:
         facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain, disks))
         member = facts.member
         machine = await self._machine_of(member.name) if member is not None and member.online else None
+        if machine is not None and machine.layout is not None and machine.identity.has(host.mac):
+            found = evolve(facts.host, layout=machine.layout)
+            facts = evolve(facts, host=found, plan=plan_or_reason(self._config, facts.server_type, found))
         if member is not None and member.online and facts.credentials.ssh_key:
             facts = evolve(facts, risks=await self._reader.risks(member.name))
         elif member is not None and member.online:

@@ -15,6 +15,7 @@ from provd.preflight.checks import (
     identity,
     image,
     installation,
+    layout,
     membership,
     network,
     old_system,
@@ -28,6 +29,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     installation.protection,
     # Is it the right machine, and what is lost?
     disks.disks,
+    layout.layout,
     identity.name,
     membership.machine,
     workload.guests,

@@ -9,10 +9,12 @@ from ipaddress import ip_address
 
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import Host, HostId, HostOptions, IPAddress, Mac, Sighting
+from provd.domain.installation.layout import Layout
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.machines.identity import best_label
 from provd.store.database import ROWS_KNOWN, Db, moment, optional_moment, timestamp
 from provd.store.host_options import options_from_json, options_to_json
+from provd.store.machines.hardware import PARSER, to_json
 
 ALL = -1
 """No limit (SQLite)."""
@@ -22,7 +24,7 @@ SIGHTINGS_KEPT = 256
 
 _HOST = """
     SELECT h.id, hostname, mac, server_type, options, state, state_since, registered_at, ip, hardware_id,
-           memory_mib, armed_until, protected,
+           memory_mib, armed_until, protected, layout,
            EXISTS (SELECT 1 FROM registrations AS r WHERE r.host_id = h.id) AS inventory_pending,
            (SELECT expires_at FROM retries AS r WHERE r.host_id = h.id) AS retry_until
       FROM hosts AS h
@@ -123,6 +125,10 @@ def set_server_type(db: Db, host_id: HostId, server_type: str) -> None:
 def protect(db: Db, host_id: HostId, reason: str) -> None:
     """An empty reason ends the protection."""
     db.execute("UPDATE hosts SET protected = ? WHERE id = ?", (reason, host_id))
+
+
+def set_layout(db: Db, host_id: HostId, layout: Layout | None) -> None:
+    db.execute("UPDATE hosts SET layout = ? WHERE id = ?", (to_json(layout) if layout else None, host_id))
 
 
 def set_address(
@@ -249,4 +255,5 @@ def _host(row: sqlite3.Row) -> Host:
         retry_until=optional_moment(row["retry_until"]),
         armed_until=optional_moment(row["armed_until"]),
         protected=row["protected"],
+        layout=PARSER.structure(json.loads(row["layout"]), Layout) if row["layout"] else None,
     )

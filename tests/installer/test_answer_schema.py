@@ -91,7 +91,7 @@ BROKEN: list[tuple[Edit, str]] = [
     (drop("disk-setup", "disk-list"), "either disk-list or filter"),
     (put("disk-setup", filter_match="all"), "disk-setup.filter-match: is not a key"),
     (put("disk-setup", zfs={"raid": "raid1"}), "disk-setup.zfs: is not for ext4"),
-    (put("disk-setup", lvm={"swapsize": 8}), "disk-setup.lvm: is not a key"),
+    (put("disk-setup", lvm={"swapsize": -8}), "disk-setup.lvm.swapsize: must be a size"),
     (put("disk-setup", filesystem="zfs"), "disk-setup.zfs.raid: is missing"),
     (zfs("raidz1", "/dev/sda"), "disk-setup.zfs.raid: must be one of"),
     (zfs("raid1", "/dev/sda"), "must name 2 disks or more for raid1"),

@@ -29,6 +29,7 @@ from provd.domain.cluster.cluster import (
 from provd.domain.cluster.migration import Migration, Migrations
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, StaticAddress
 from provd.domain.installation.boot_mode import BootMode
+from provd.domain.installation.layout import Layout
 from provd.domain.installation.network import Interface, Special
 from provd.domain.installation.profile import Profile
 from provd.domain.lifecycle import State
@@ -187,9 +188,18 @@ ON_TWO_DISKS = evolve(
 CONTENTS: Mapping[str, Sequence[str]] = {"/dev/nvme0n1": [RUNNING_SYSTEM], "/dev/sda": []}
 
 
+def with_layout(storage="local", **more):
+    usual = Layout(domain=PLAN.domain, timezone=PLAN.timezone, filesystem="ext4", disks=("S6B",))
+    survey = evolve(GOOD.survey, storages=(Storage(id=storage, kind="dir"),))
+    host, plan = evolve(GOOD.host, layout=evolve(usual, **more)), evolve(PLAN, disk_options=usual.lvm)
+    return evolve(ON_TWO_DISKS, host=host, plan=plan, survey=survey)
+
+
 def with_nvme(*contents, names=("/dev/nvme0n1",)):
     """A running member with one NVMe drive for each of `contents`."""
-    disks = tuple(Disk(device=f"/dev/nvme{n}n1", serial=f"S6B{n}") for n in range(len(contents)))
+    disks = tuple(
+        Disk(device=f"/dev/nvme{n}n1", serial=f"S6B{n}", wwn=f"eui.2538{n}") for n in range(len(contents))
+    )
     held = {disk.device: [content] for disk, content in zip(disks, contents, strict=True)}
     return evolve(
         GOOD, machine=evolve(GOOD.machine, disks=disks), contents=held, plan=evolve(PLAN, disks=names)
@@ -254,6 +264,13 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
         BLOCKED,
         "by chance",
     ),
+    ("layout", with_layout(), OK, "the file system ext4"),
+    ("layout", with_layout("local-zfs"), OK, "the file system ext4"),
+    ("layout", with_layout("local-zfs", filesystem="zfs"), BLOCKED, "local-zfs"),
+    ("layout", evolve(with_layout("local-zfs"), host=GOOD.host), BLOCKED, "local-zfs"),
+    ("layout", with_layout(domain="old.example"), WARNING, "instead of old.example"),
+    ("layout", with_layout(obstacle="its root pool is encrypted"), BLOCKED, "encrypted"),
+    ("layout", with_layout(other_partitions=("/dev/sda4 (9 GiB)",)), BLOCKED, "/dev/sda4"),
     ("disks", ON_TWO_DISKS, OK, "/dev/sda: ZFS pool tank will be kept"),
     ("disks", evolve(ON_TWO_DISKS, plan=evolve(PLAN, disks=("/dev/sda",))), BLOCKED, "/dev/nvme0n1"),
     ("disks", evolve(ON_TWO_DISKS, plan=evolve(PLAN, disks=("/dev/sdb",))), BLOCKED, "/dev/sdb"),

@@ -13,7 +13,7 @@ POWER = "run/initctl"
 _SILENT = (
     *("update-initramfs", "proxmox-boot-tool", "grub-install", "efibootmgr"),
     *("modprobe", "rmmod", "sysctl", "hostnamectl", "timedatectl"),
-    *("pvesm", "pvenode", "findmnt", "findfs", "mount", "umount"),
+    *("pvesm", "pvenode", "findfs", "mount", "umount"),
     *("apt", "dpkg", "service", "pvesubscription"),
 )
 # From psmisc, which Proxmox VE does not install.
@@ -39,6 +39,9 @@ _UDEVADM = """\
 for word; do
     case "$word" in --name=*|--path=*) cat "$PROVD_ROOT/run/udev/${word##*/}";; esac
 done
+"""
+_FINDMNT = """\
+case "$*" in *" FSTYPE /") grep -q root=ZFS= "$PROVD_ROOT/etc/kernel/cmdline" && echo zfs || echo ext4;; esac
 """
 _DPKG_QUERY = """\
 case "$*" in
@@ -123,6 +126,7 @@ def install_programs(root: Path) -> None:
     bodies |= dict.fromkeys(_MISSING, 'echo "sh: ${0##*/}: not found" >&2\nexit 127\n')
     bodies |= {"update-grub": _UPDATE_GRUB, "apt-get": _APT_GET, "dpkg-query": _DPKG_QUERY}
     bodies["apt-mark"] = 'dpkg-query -W -f "${Package}\\n"\n'
+    bodies["findmnt"] = _FINDMNT
     bodies["udevadm"] = _UDEVADM
     bodies |= {"zpool": _ZPOOL, "zfs": _ZFS, "vgs": _VGS, "pvs": _VGS, "lsblk": _LSBLK}
     bodies["hostname"] = 'if [ $# -eq 0 ]; then cat "$PROVD_ROOT/etc/hostname"; fi\n'

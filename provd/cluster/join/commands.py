@@ -11,9 +11,9 @@ from base64 import b64encode
 from collections.abc import Iterable, Mapping
 from shlex import quote
 
-from provd.deprecated.running_operations import PVECM_ADD_LOG
 from provd.cluster.api.member import CorosyncFiles
 from provd.cluster.ssh.shell import shell
+from provd.deprecated.running_operations import PVECM_ADD_LOG
 from provd.domain.hosts import IPAddress, OperationId
 
 NOT_STARTED, RUNNING = 3, 0

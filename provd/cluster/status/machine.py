@@ -7,11 +7,13 @@ from contextlib import suppress
 from attrs import evolve, frozen
 
 from provd.cluster.ssh.shell import shell
+from provd.cluster.status.layout import READ_LAYOUT, parse_layout
 from provd.domain.disks.contents import CEPH as CEPH
 from provd.domain.disks.contents import KINDS, content
 from provd.domain.disks.contents import RUNNING_SYSTEM as RUNNING_SYSTEM
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
+from provd.domain.installation.layout import Layout
 from provd.domain.machines.hardware import Disk, Link, hardware_name
 from provd.domain.machines.identity import Identity, real_serials, real_uuid
 
@@ -31,6 +33,8 @@ echo "BACKUPS=$(find "$r/var/lib/vz/dump" -name 'vzdump-*' ! -name '*.log' ! -na
     ! -name '*.protected' 2>/dev/null | wc -l)"
 echo "BACKUPS_ON=$(findmnt --noheadings --output SOURCE --target /var/lib/vz/dump 2>/dev/null)"
 echo "VOLUME_GROUPS=$(pvs --noheadings --options pv_name,vg_name 2>/dev/null | tr '\\n' ' ')"
+"""
+_DEVICES = """\
 for device in "$r"/sys/class/net/*/device; do
     card="${device%/device}"
     echo
@@ -50,7 +54,7 @@ done
 
 
 def describe_command() -> str:
-    return shell(_DESCRIBE)
+    return shell(_DESCRIBE + READ_LAYOUT + _DEVICES)
 
 
 @frozen
@@ -62,6 +66,7 @@ class Machine:
     """What is on each disk, like `ZFS pool tank`, by its device."""
     backups: int = 0
     """How many backups of guests are on the file systems of the running system."""
+    layout: Layout | None = None
 
 
 def parse_description(output: str) -> Machine:
@@ -85,12 +90,15 @@ def parse_description(output: str) -> Machine:
     root_pool = root.partition("/")[0]
     same_group = root.startswith("/dev/mapper/") and place.partition("-")[0] == root.partition("-")[0]
     erased = place == root or same_group or (root_pool and place.partition("/")[0] == root_pool)
+    members = firmware.get("MEMBERS", "").split(";")  # lsblk shows only one device of a btrfs as mounted.
     contents = {
-        hardware_name(device["DEVNAME"]): _contents(device["CONTENT"], names, root_pool)
+        hardware_name(device["DEVNAME"]): _contents(device["CONTENT"], names, root_pool, members)
         for device in devices
         if "DEVNAME" in device and "CONTENT" in device
     }
-    return Machine(identity, contents, int(firmware.get("BACKUPS") or 0) if erased else 0)
+    marked = [evolve(one, system=RUNNING_SYSTEM in contents.get(one.device, ())) for one in identity.disks]
+    layout = parse_layout(firmware, marked) if any(disk.system for disk in marked) else None
+    return Machine(identity, contents, int(firmware.get("BACKUPS") or 0) if erased else 0, layout)
 
 
 def _disk(device: Mapping[str, str]) -> Disk:
@@ -99,16 +107,22 @@ def _disk(device: Mapping[str, str]) -> Disk:
     return evolve(Disk.of_udev(device), size=size, rotational=device.get("ROTATIONAL") != "0")
 
 
-def _contents(text: str, groups: Mapping[str, str], root_pool: str) -> Sequence[str]:
+def _contents(text: str, groups: Mapping[str, str], root_pool: str, members: Sequence[str]) -> Sequence[str]:
     """What is on a disk, from the output of lsblk(8)."""
-    found = map(hardware_name, _file_systems(text, groups, root_pool))
+    found = map(hardware_name, _file_systems(text, groups, root_pool, members))
     return tuple(dict.fromkeys(filter(None, found)))
 
 
-def _file_systems(text: str, groups: Mapping[str, str], root_pool: str) -> Iterator[str]:
+def _file_systems(
+    text: str, groups: Mapping[str, str], root_pool: str, members: Sequence[str]
+) -> Iterator[str]:
     pattern = r'NAME="(.*?)" FSTYPE="(.*?)" LABEL="(.*?)" MOUNTPOINT="(.*?)"'
     for name, kind, label, mounted in re.findall(pattern, text):
-        if mounted == "/" or (kind == "zfs_member" and label == root_pool):
+        if (
+            mounted == "/"
+            or (kind == "btrfs" and name in members)
+            or (kind == "zfs_member" and label == root_pool)
+        ):
             yield RUNNING_SYSTEM
         elif kind == "LVM2_member":
             yield content(kind, groups.get(f"/dev/{name}", ""))

@@ -17,6 +17,7 @@ from provd.domain.disks.names import Form, form_of
 from provd.domain.disks.names import parse_disk as parse_disk
 from provd.domain.errors import Invalid
 from provd.domain.hosts import StaticAddress
+from provd.domain.installation.disk_options import DiskOptions
 from provd.domain.installation.products import Product
 from provd.domain.installation.timezones import TIMEZONES
 from provd.domain.text.secrets import Secret
@@ -89,6 +90,7 @@ class InstallPlan:
     filesystem: str
     raid: str | None
     disks: tuple[str, ...]
+    disk_options: DiskOptions | None = None
     installer_arguments: tuple[str, ...] = ()
     """For the kernel."""
 

@@ -164,7 +164,8 @@ class InstallerRequests:
         api = f"{server.url}/api/hosts/{host.id}"
         selection = await self.disks.for_answer(active)
         try:
-            plan = evolve(make_plan(self._config, self._server_type(host), host), disks=selection.names)
+            options = evolve(host.options, disks=selection.names)
+            plan = make_plan(self._config, self._server_type(host), evolve(host, options=options))
             nic = management_mac(plan, machine, host.mac)
             answer = build_answer(
                 plan,

@@ -21,7 +21,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.installer.reports import LiveInfo, parse_live_info
 from provd.operations.machines.active_host import ActiveHost
 from provd.operations.machines.identity_check import MachineIdentity
-from provd.store import operations
+from provd.store import hosts, operations
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import identities, wipes
@@ -95,6 +95,7 @@ class WipeReports:
             after = evolve(after, ordered_at=change.at, heard_at=change.at, provd=__version__)
             wipes.put(change.db, operation.id, after)
             named = after.described(DiskState.WAITING)
+            hosts.set_layout(change.db, host.id, None)
             change.fact(host.id, Fact.ERASED, f"the machine was told to erase {named}")
             return order(after)
 

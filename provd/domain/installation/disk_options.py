@@ -1,0 +1,74 @@
+"""The installer's options for LVM, ZFS and btrfs, under its own names. None leaves the choice to it."""
+
+import re
+from collections.abc import Callable, Iterator
+from typing import Annotated, Literal
+
+from attrs import frozen
+
+from provd.domain.errors import Invalid, Problem
+
+
+def _gib(value: object) -> float:
+    found = re.fullmatch(r"([0-9]{1,7}(?:\.[0-9]+)?) ?(?:g|gib)?", str(value).strip().lower())
+    if found is None:
+        raise Invalid("must be a size in GiB, like 64 or 0.5")
+    return float(found[1])
+
+
+def _system_size(value: object) -> float:
+    if (size := _gib(value)) < 2:
+        raise Invalid("must be at least 2 GiB")
+    return size
+
+
+def _between(least: int, most: int) -> Callable[[int], int]:
+    def check(number: int) -> int:
+        if not least <= number <= most:
+            raise Invalid(f"must be between {least} and {most}")
+        return number
+
+    return check
+
+
+Size = Annotated[float, _gib]
+SystemSize = Annotated[float, _system_size]
+
+
+@frozen(kw_only=True)
+class LvmOptions:
+    hdsize: SystemSize | None = None
+    swapsize: Size | None = None
+    maxroot: SystemSize | None = None
+    maxvz: Size | None = None
+    minfree: Size | None = None
+
+    def validation_errors(self) -> Iterator[Problem]:
+        if self.hdsize and self.swapsize and self.swapsize > self.hdsize / 2:
+            yield ("swapsize",), "must be at most half of hdsize"
+
+
+@frozen(kw_only=True)
+class ZfsOptions:
+    hdsize: SystemSize | None = None
+    ashift: Annotated[int, _between(9, 16)] | None = None
+    arc_max: Annotated[int, _between(64, 1 << 30)] | None = None
+    """In MiB."""
+    checksum: Literal["on", "fletcher4", "sha256"] | None = None
+    compress: Literal["on", "off", "lzjb", "lz4", "zle", "gzip", "zstd"] | None = None
+    copies: Annotated[int, _between(1, 3)] | None = None
+
+
+@frozen(kw_only=True)
+class BtrfsOptions:
+    hdsize: SystemSize | None = None
+    compress: Literal["on", "off", "zlib", "lzo", "zstd"] | None = None
+
+
+DiskOptions = LvmOptions | ZfsOptions | BtrfsOptions
+DEFAULT_LVM, DEFAULT_ZFS, DEFAULT_BTRFS = LvmOptions(), ZfsOptions(), BtrfsOptions()
+
+
+def options_key(filesystem: str) -> str:
+    """The key for the options of a file system, in a server type and in the answer file."""
+    return filesystem if filesystem in ("zfs", "btrfs") else "lvm"

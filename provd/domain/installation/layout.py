@@ -1,0 +1,33 @@
+"""How a member was installed. A rebuild repeats it, unless the host or its server type says otherwise."""
+
+from attrs import frozen
+
+from provd.domain.installation.disk_options import (
+    DEFAULT_BTRFS,
+    DEFAULT_LVM,
+    DEFAULT_ZFS,
+    BtrfsOptions,
+    LvmOptions,
+    ZfsOptions,
+)
+
+
+@frozen(kw_only=True)
+class Layout:
+    """None stands for a value that is unknown, or that the installer does not accept."""
+
+    domain: str | None = None
+    timezone: str | None = None
+    filesystem: str | None = None
+    raid: str | None = None
+    disks: tuple[str, ...] = ()
+    """The disks of the system, by serial number if they have one."""
+    lvm: LvmOptions = DEFAULT_LVM
+    zfs: ZfsOptions = DEFAULT_ZFS
+    btrfs: BtrfsOptions = DEFAULT_BTRFS
+    obstacle: str = ""
+    """Why the installer cannot repeat the file system or RAID."""
+    differences: tuple[str, ...] = ()
+    """Sentences about smaller things that the installer does in another way."""
+    other_partitions: tuple[str, ...] = ()
+    """Those that somebody has added to the disks of the system, with their sizes."""

@@ -1,0 +1,78 @@
+"""Whether a member gets its file system, RAID, domain and time zone again."""
+
+from collections.abc import Iterator
+
+from provd.domain.checks import Check, blocked, ok, warning
+from provd.domain.cluster.cluster import Survey
+from provd.domain.installation.disk_options import options_key
+from provd.domain.installation.install_plan import InstallPlan
+from provd.domain.installation.layout import Layout
+from provd.preflight.facts import Facts, listed
+
+LOCAL_STORAGE = {"lvm": "local-lvm", "zfs": "local-zfs", "btrfs": "local-btrfs"}
+"""What the installer creates for guests on the system disk."""
+CHOOSE = "Set `filesystem`, `raid` and `disks` in the host's options or its server type."
+
+
+def layout(facts: Facts) -> Check | None:
+    plan, old = facts.plan, facts.host.layout
+    if isinstance(plan, str):
+        return None
+    chosen = facts.host.options.filesystem or (facts.server_type and facts.server_type.filesystem)
+    if old is not None and old.obstacle and not chosen and facts.member is not None:
+        message = f"provd cannot install {facts.name} as it is: {old.obstacle}. It would get {_system(plan)}."
+        return blocked("layout", message, advice=CHOOSE)
+    if old is not None and old.other_partitions and facts.contents:
+        return blocked(
+            "layout",
+            f"The installer erases whole disks, so {listed(old.other_partitions)} would be lost.",
+            advice="Move the data of these partitions to another disk, or rebuild it anyway.",
+        )
+    if storage := _missing_storage(facts, plan):
+        return (warning if facts.member is None else blocked)(
+            "layout",
+            f"With {plan.filesystem}, {facts.name} cannot have the cluster's storage {storage}, so guests "
+            "that use it cannot run there.",
+            advice=f"{CHOOSE} Or restrict {storage} to the other nodes.",
+        )
+    if old is None:
+        return None
+    if changed := list(changes(old, plan)):
+        return warning("layout", " ".join(changed))
+    return ok("layout", f"{facts.name} keeps {listed(list(kept(old, plan)))}.")
+
+
+def kept(old: Layout, plan: InstallPlan) -> Iterator[str]:
+    """What the installer repeats, like `the domain lab.example`."""
+    return (f"the {name} {new}" for name, before, new in _settings(old, plan) if before == new)
+
+
+def changes(old: Layout, plan: InstallPlan) -> Iterator[str]:
+    """One sentence for each thing that the installer does in another way."""
+    for name, before, new in _settings(old, plan):
+        if before != new:
+            yield f"The {name} becomes {new}" + (f" instead of {before}." if before else ".")
+    if plan.filesystem == old.filesystem and plan.disk_options != getattr(old, options_key(plan.filesystem)):
+        yield "The server type sets other sizes or options for the system disks."
+    yield from old.differences
+
+
+def _settings(old: Layout, plan: InstallPlan) -> Iterator[tuple[str, str | None, str]]:
+    yield "domain", old.domain, plan.domain
+    yield "time zone", old.timezone, plan.timezone
+    yield "file system", _system(old), _system(plan)
+
+
+def _system(it: Layout | InstallPlan) -> str:
+    disks = f"on {len(it.disks)} disks" if len(it.disks) > 1 else ""
+    return " ".join(filter(None, [it.filesystem, it.raid, disks]))
+
+
+def _missing_storage(facts: Facts, plan: InstallPlan) -> str:
+    """A join replaces the new system's list of storages with that of the cluster."""
+    storages = facts.survey.storages if isinstance(facts.survey, Survey) else None
+    here = {one.id for one in storages or () if not one.nodes or any(map(facts.is_this_host, one.nodes))}
+    old, new = facts.host.layout, LOCAL_STORAGE[options_key(plan.filesystem)]
+    if old is not None and old.filesystem:
+        here &= {LOCAL_STORAGE[options_key(old.filesystem)]}
+    return "" if new in here else min(here & set(LOCAL_STORAGE.values()), default="")

@@ -1,0 +1,1 @@
+ALTER TABLE hosts ADD COLUMN layout TEXT;           -- JSON: how it was installed before its last rebuild
