@@ -555,7 +555,7 @@ def test_the_table_covers_all_checks() -> None:
     tried: dict[str, set[bool]] = {}
     for name, _, result, _ in CASES:
         tried.setdefault(name, set()).add(result is OK)
-    facts = options(evolve(GOOD, busy="x", contents=CONTENTS), nodeid=3)
+    facts = options(evolve(GOOD, busy="x", contents=CONTENTS, host=with_layout().host), nodeid=3)
     names = {check.name for check in run_checks(facts).checks}
     assert set(tried) == names
     assert {name for name, results in tried.items() if results != {True, False}} == {"host"}
