@@ -1,5 +1,6 @@
 """What the API of a node says about its own machine (pve-manager 9.2)."""
 
+import re
 from pathlib import Path
 from typing import Any
 
@@ -17,10 +18,29 @@ def network(request: Request) -> Any:
 
 
 def report(request: Request) -> Any:
-    return "# ip -details -statistics address\n" + "".join(
-        f"{number}: {name}: <BROADCAST,MULTICAST,UP> mtu 1500\n    link/ether {mac} brd ff:ff:ff:ff:ff:ff\n"
+    root = request.state.nodes[request.arguments["node"]].root or "/"
+    patterns = (
+        "proc/cmdline",
+        "etc/hosts",
+        "etc/apt/sources.list.d/*",
+        "etc/fstab",
+        "etc/network/interfaces",
+        "etc/network/interfaces.d/*",
+    )
+    files = (file for pattern in patterns for file in _files(request, pattern))
+    cards = "".join(
+        f"{number}: {name}: <BROADCAST,MULTICAST,UP> mtu 1500\n"
+        f"    link/ether {mac} brd ff:ff:ff:ff:ff:ff parentbus pci parentdev 0000:0{number}:00.0\n"
         for number, (name, mac) in enumerate(_cards(request).items(), 2)
     )
+    texts = "".join(f"\n# cat /{file.relative_to(root)}\n{file.read_text()}" for file in files)
+    return f"{texts}\n# ip -details -statistics address\n{cards}"
+
+
+def dns(request: Request) -> Any:
+    text = "".join(file.read_text() for file in _files(request, "etc/resolv.conf"))
+    servers = {f"dns{number}": one for number, one in enumerate(re.findall(r"nameserver (\S+)", text), 1)}
+    return dict(re.findall(r"(search) (\S+)", text)) | servers
 
 
 def backups(request: Request) -> Any:

@@ -17,14 +17,17 @@ Interfaces = Mapping[str, Mapping[str, str]]
 
 def ifreload(machine: Machine, words: list[str]) -> int:
     """Like ifupdown2, it skips interfaces that do not exist. SSH hangs while the machine is cut off."""
-    interfaces = _read(machine.path("/etc/network/interfaces"))
-    for name in interfaces:
-        if re.match(r"bond|vmbr|.*\.", name):
-            _directory(machine, name).mkdir(parents=True, exist_ok=True)
+    interfaces = _read(machine)
+    for name, settings in interfaces.items():
+        if "ovs_type" in settings and not machine.path("/var/lib/dpkg/info/openvswitch-switch.list").exists():
+            sys.stderr.write(f"error: {name}: /usr/bin/ovs-vsctl not found\n")
+            return 1
+    create_interfaces(machine)
     addresses = {
-        str(ip_interface(settings["address"]).ip): name
+        str(ip_interface(address).ip): name
         for name, settings in interfaces.items()
-        if "address" in settings and _directory(machine, name).exists()
+        for address in settings.get("address", "").split()
+        if _directory(machine, name).exists()
     }
     with machine.edit() as state:
         state.addresses = [address for address in addresses if address != state.ip]
@@ -35,8 +38,21 @@ def ifreload(machine: Machine, words: list[str]) -> int:
     return 0
 
 
+def create_interfaces(machine: Machine) -> None:
+    """Create the bridges, bonds and VLANs in the machine's files."""
+    for name, settings in _read(machine).items():
+        if re.match(r"bond|vmbr|.*\.", name) or settings.keys() & {"vlan-raw-device", "bridge-ports"}:
+            _directory(machine, name).mkdir(parents=True, exist_ok=True)
+
+
 def ip(machine: Machine, words: list[str]) -> int:
-    """`ip link show dev NAME` and `ip -o address`."""
+    """`ip link show dev NAME`, `ip link set dev NAME name NEW` and `ip -o address`."""
+    match words:
+        case ["link", "set", "dev", name, "name", new]:
+            _directory(machine, name).rename(_directory(machine, new))
+            return 0
+        case ["link", "set" | "property", *_]:
+            return 0
     if words[0] == "link":
         if _directory(machine, words[-1]).exists():
             return 0
@@ -88,16 +104,20 @@ def reaches_members(machine: Machine, state: ClusterState) -> bool:
     return False
 
 
-def _read(file: Path) -> Interfaces:
-    """The settings of each `iface`."""
+def _read(machine: Machine) -> Interfaces:
+    """The settings of each `iface`. The values of a repeated key are joined."""
     found: dict[str, dict[str, str]] = {}
     settings: dict[str, str] = {}
-    for line in file.read_text().splitlines():
-        key, _, value = line.strip().partition(" ")
-        if key == "iface":
-            settings = found.setdefault(value.split()[0], {})
-        elif line[:1].isspace():
-            settings[key] = value
+    files = list(machine.root.glob("etc/network/interfaces"))
+    while files:
+        for line in files.pop().read_text().splitlines():
+            match line.split():
+                case ["iface", name, *_]:
+                    settings = found.setdefault(name, {})
+                case ["source", pattern]:
+                    files += machine.root.glob(str(Path("/etc/network", pattern)).lstrip("/"))
+                case [key, *values]:
+                    settings[key] = " ".join([*settings.get(key, "").split(), *values])
     return found
 
 
@@ -106,7 +126,8 @@ def _has_cable(machine: Machine, interfaces: Interfaces, name: str) -> bool:
     if (carrier := _directory(machine, name) / "carrier").exists():
         return carrier.read_text() == "1\n"
     settings = interfaces.get(name, {})
-    below = f"{settings.get('bridge-ports', '')} {settings.get('bond-slaves', '')} {name.partition('.')[0]}"
+    keys = ("bridge-ports", "bond-slaves", "ovs_ports", "ovs_bonds", "vlan-raw-device")
+    below = " ".join([*(settings.get(key, "") for key in keys), name.partition(".")[0]])
     return any(_has_cable(machine, interfaces, lower) for lower in below.split() if lower != name)
 
 

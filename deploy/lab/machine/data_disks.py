@@ -62,7 +62,7 @@ def _directory(machine: Machine, disk: str) -> Path:
 
 
 def _pool(machine: Machine, disk: str) -> Path:
-    return machine.root / "etc/zfs/imported" / disk
+    return machine.root / "var/lib/zfs/imported" / disk
 
 
 def _osd(machine: Machine, name: str) -> Path:

@@ -14,7 +14,7 @@ from pathlib import Path
 import trio
 from attrs import frozen
 
-from deploy.lab.cluster import services
+from deploy.lab.cluster import network, services
 from deploy.lab.cluster.machine import Machine as PveRoot
 from deploy.lab.cluster.machine import stop_daemons
 from deploy.lab.machine import paramiko_server, sshd
@@ -51,6 +51,7 @@ class InstalledSystem:
         runs in a nursery.
         """
         machine = PveRoot(self.root)
+        network.create_interfaces(machine)
         services.boot(machine)
         try:
             async with self.open_power() as power, trio.open_nursery() as nursery:

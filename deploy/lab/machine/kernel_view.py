@@ -25,6 +25,7 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
         write_file(root / f"sys/class/dmi/id/bios_{key}", f"{value}\n")
     network = root / "sys/class/net"
     write_file(network / "lo/address", "00:00:00:00:00:00\n")
+    pins = {**pins, **_pinned_names(root)}
     for nic in hardware.nics:
         name = pins.get(nic.mac, nic.name)
         if _LINK_NAME.fullmatch(name):
@@ -52,6 +53,13 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
         for number in range(hardware.threads)
     )
     write_file(root / "proc/cpuinfo", "".join(processors))
+
+
+def _pinned_names(root: Path) -> Mapping[str, str]:
+    """The names in link files, by MAC address."""
+    files = (*root.glob("usr/local/lib/systemd/network/*.link"), *root.glob("etc/systemd/network/*.link"))
+    pattern = re.compile(r"MACAddress=(\S+).*\nName=(\S+)", re.DOTALL)
+    return {found[1]: found[2] for file in files if (found := pattern.search(file.read_text()))}
 
 
 def _boot_loader_words(root: Path) -> str:

@@ -6,6 +6,8 @@ Tests can check the calls, and scripts on a simulated machine cannot reboot or c
 from pathlib import Path
 from shlex import quote
 
+from deploy.lab.machine.root_directory import write_file
+
 LOG = "var/log/programs.log"
 POWER = "run/initctl"
 """A FIFO like that of sysvinit: the machine reads `reboot` or `poweroff` from it."""
@@ -13,7 +15,7 @@ POWER = "run/initctl"
 _SILENT = (
     *("update-initramfs", "proxmox-boot-tool", "grub-install", "efibootmgr"),
     *("modprobe", "rmmod", "sysctl", "hostnamectl", "timedatectl"),
-    *("pvesm", "pvenode", "findfs", "mount", "umount"),
+    *("pvesm", "pvenode", "findfs", "mount", "umount", "swapon", "df", "ifquery"),
     *("apt", "dpkg", "service", "pvesubscription"),
 )
 # From psmisc, which Proxmox VE does not install.
@@ -56,7 +58,7 @@ exit 1
 # The data disks of the machine, see `data_disks`. A pool that another system has used needs -f.
 _ZPOOL = """\
 cd "$PROVD_ROOT/../disks" 2>/dev/null || exit 0
-imported="$PROVD_ROOT/etc/zfs/imported"
+imported="$PROVD_ROOT/var/lib/zfs/imported"
 mkdir -p "$imported"
 for last; do :; done
 case "$*" in
@@ -125,7 +127,7 @@ def install_programs(root: Path) -> None:
     }
     bodies |= dict.fromkeys(_MISSING, 'echo "sh: ${0##*/}: not found" >&2\nexit 127\n')
     bodies |= {"update-grub": _UPDATE_GRUB, "apt-get": _APT_GET, "dpkg-query": _DPKG_QUERY}
-    bodies["apt-mark"] = 'dpkg-query -W -f "${Package}\\n"\n'
+    bodies["apt-mark"] = "dpkg-query -W -f '${Package}'\n"
     bodies["findmnt"] = _FINDMNT
     bodies["udevadm"] = _UDEVADM
     bodies |= {"zpool": _ZPOOL, "zfs": _ZFS, "vgs": _VGS, "pvs": _VGS, "lsblk": _LSBLK}
@@ -140,3 +142,7 @@ def install_programs(root: Path) -> None:
             note = f'printf \'%s\\n\' "{program.name} $*" >> "$PROVD_ROOT/{LOG}"\n'
             program.write_text(head + note + body)
             program.chmod(0o755)
+    # They are part of the system, not additions of an operator.
+    own = [f"/{file.relative_to(root)}" for file in root.glob("usr/local/*bin/*")]
+    listing = "\n".join([*own, "/root/.curlrc", "/root/.wgetrc", "/etc/os-release", ""])
+    write_file(root / "var/lib/dpkg/info/proxmox-ve.list", listing)
