@@ -30,9 +30,12 @@ reload() {{ ifreload -a || ifreload -a; }}
 cp -p "$conf" "$conf.provd-old" && cat "$conf.provd-new" >"$conf"
 reload
 status=$?
-for name in $(grep "^iface" "$conf" | cut -d " " -f 2); do # ifreload skips those that do not exist
-    ip link show dev "$name" >/dev/null || status=1
-done
+exist() {{ for name; do ip link show dev "$name" >/dev/null || return; done; }}
+if [ $# = 0 ]; then
+    exist $(grep "^iface" "$conf" | cut -d " " -f 2) || status=1 # ifreload skips those that do not exist
+elif [ "$status" != 0 ] && ifquery -a >/dev/null && exist "$@"; then
+    status=0
+fi
 mv -f "$conf.provd-old" "$conf"
 if [ "$status" = 0 ]; then
     : >"$d/applied"
@@ -56,10 +59,13 @@ while [ -e "$d/pid" ] && kill -0 "$(cat "$d/pid")" 2>/dev/null; do
     [ ! -e "$conf.provd-new" ] || exit 0
     sleep 1
 done
-printf '%s' "$1" | cmp -s - "$conf" && echo unchanged && exit
-rm -rf "$d" "$conf.provd-rejected" && mkdir -p "$d" && printf '%s' "$1" >"$conf.provd-new" || exit
+rm -rf "$d" && mkdir -p -m 700 "$d" && cat >"$d/wanted" || exit
+cmp -s "$d/wanted" "$conf" && echo unchanged && exit
+rm -f "$conf.provd-rejected" && cp "$d/wanted" "$conf.provd-new" || exit
 cd /
-seconds="$2" setsid sh -c {quote(_TRIAL)} >"$d/log" 2>&1 </dev/null &
+export seconds="$1"
+shift
+setsid sh -c {quote(_TRIAL)} provd "$@" >"$d/log" 2>&1 </dev/null &
 echo $! >"$d/pid"
 """
 
@@ -104,11 +110,23 @@ async def set_up_network(run: Run, interfaces: Sequence[Interface], *, seconds: 
         wanted = interfaces_file(interfaces, await read_management(run))
     except Invalid as exc:
         raise ProfileFailed(str(exc)) from exc
-    if await run_script(run, _START, wanted, str(seconds)):
-        return ""
+    changed = await try_network(run, wanted.encode(), seconds=seconds)
+    return ", ".join(interface.name for interface in interfaces) if changed else ""
+
+
+async def try_network(
+    run: Run, wanted: bytes, *, sufficient: Sequence[str] = (), seconds: int = TRIAL_SECONDS
+) -> bool:
+    """Replace /etc/network/interfaces. Returns whether it was different. Raises `ProfileFailed`.
+
+    A file that has worked before can have harmless errors, such as a removed card. With `sufficient`,
+    errors count only if one of these interfaces is missing.
+    """
+    if await run_script(run, _START, str(seconds), *sufficient, stdin=wanted):
+        return False
     while True:
         # Each command has a connection of its own. So provd reaches the host if one arrives afterwards.
         with trio.move_on_after(ATTEMPT_SECONDS):
             if await run_script(run, _KEEP):
-                return ", ".join(interface.name for interface in interfaces)
+                return True
         await trio.sleep(1)

@@ -4,15 +4,20 @@ Each script can run again: it changes only what differs, and prints one line abo
 is a prefix for the paths, for tests; on a real host it is empty.
 """
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable
+from typing import Protocol
 
 from provd.cluster.ssh.shell import shell
 from provd.domain.errors import ProfileFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.ssh import Completed
 
-Run = Callable[[str], Awaitable[Completed]]
-"""Runs a command on the host as root, and again if the connection is lost."""
+
+class Run(Protocol):
+    """Runs a command on the host as root, and again if the connection is lost."""
+
+    def __call__(self, command: str, stdin: bytes = b"", /) -> Awaitable[Completed]: ...
+
 
 # `put FILE` uses FILE.provd-new if it differs. `restart_wanted`: provd restarts a host before it joins.
 HELPERS = """\
@@ -34,7 +39,7 @@ restart_wanted() { : >"$r/run/provd-restart-wanted"; }
 """
 
 # Each entry for a repository that needs a subscription has a free counterpart at another address.
-REPOSITORIES = """\
+SOURCES = """\
 cd "$r/etc/apt/sources.list.d" || exit
 free=provd-no-subscription.sources
 : >"$free.provd-new"
@@ -64,12 +69,17 @@ if [ "$enabled" = yes ]; then
 else
     put "$free"
 fi
+"""
+
+_SUBSCRIBE = """\
 if [ -n "$2" ] && ! pvesubscription get | grep -qF "$2"; then
     pvesubscription set "$2" >&2 || exit
     changed=yes
 fi
 [ -z "$changed" ] || { apt update && echo "$1"; }
 """
+
+REPOSITORIES = SOURCES + _SUBSCRIBE
 
 PACKAGES = """\
 processor=
@@ -204,9 +214,9 @@ put "$keys"
 """
 
 
-async def run_script(run: Run, script: str, *values: str) -> str:
+async def run_script(run: Run, script: str, *values: str, stdin: bytes = b"") -> str:
     """Returns what it printed. Raises `ProfileFailed`."""
-    done = await run(shell(HELPERS + script, *values))
+    done = await run(shell(HELPERS + script, *values), stdin)
     if done.exit_status != 0:
         raise ProfileFailed(cause(done))
     return one_line(done.stdout.strip())

@@ -92,7 +92,7 @@ def disk(tmp_path: Path) -> Iterator[str]:
 async def test_mounts_what_the_old_system_mounted(host: FakeRoot, disk: str) -> None:
     """Except what was on the erased disk. The second time, nothing changes."""
 
-    async def in_namespace(command: str) -> Completed:
+    async def in_namespace(command: str, stdin: bytes = b"") -> Completed:
         return await host.run(f"unshare --mount {command}")
 
     old = Settings.parse(

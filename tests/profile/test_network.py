@@ -65,13 +65,14 @@ class Host:
     inside: Namespace
     lan: Namespace
 
-    async def run(self, command: str) -> Completed:
+    async def run(self, command: str, stdin: bytes = b"") -> Completed:
         """Like SSH: it waits until the host can be reached."""
         with trio.fail_after(TIMEOUT):
             while not await self.reachable():
                 await trio.sleep(0.1)
         done = await trio.run_process(
             self.inside.command("sh", "-c", command),
+            stdin=stdin,
             capture_stdout=True,
             capture_stderr=True,
             check=False,

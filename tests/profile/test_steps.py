@@ -45,8 +45,8 @@ def host(tmp_path: Path) -> FakeRoot:
 async def apply(host: FakeRoot, profile: Profile) -> list[str]:
     """What each step changed. Taken again, it changes nothing."""
 
-    async def run(command: str) -> Completed:
-        done = await host.run(command)
+    async def run(command: str, stdin: bytes = b"") -> Completed:
+        done = await host.run(command, stdin)
         assert done.exit_status or not done.stderr
         return done
 

@@ -76,6 +76,6 @@ class HostSsh:
                 await context.report(Event.JOIN_CONNECTION_LOST, f"connection lost, reconnecting: {exc}")
                 await trio.sleep(RECONNECT_SECONDS)
 
-    async def run_command(self, context: OperationContext, command: str) -> Completed:
+    async def run_command(self, context: OperationContext, command: str, stdin: bytes = b"") -> Completed:
         """Run one command, and again whenever the connection is lost."""
-        return await self.run(context, lambda session: session.run(command))
+        return await self.run(context, lambda session: session.run(command, stdin))
