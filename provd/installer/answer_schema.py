@@ -96,7 +96,7 @@ def one_property_each(properties: Mapping[str, str]) -> Mapping[str, str]:
     for name, value in properties.items():
         if name not in PROPERTIES:
             raise Invalid(f"must identify each disk by one of {', '.join(PROPERTIES)}")
-        if not re.fullmatch(r"[^*?[]+|\*?[^*?[]{6,}\*", value):
+        if not re.fullmatch(r"(\*_)?[^*?[]+|\*?[^*?[]{6,}\*", value):
             raise Invalid("has a pattern, which could match several devices")
     return properties
 

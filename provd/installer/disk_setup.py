@@ -7,7 +7,7 @@ of a RAID needs another property. Source: the Proxmox installer 8.4 to 9.2, and 
 
 import re
 from collections.abc import Mapping, Sequence
-from itertools import permutations
+from itertools import product
 
 from provd.domain.disks.names import BY_ID, Form, family, form_of
 from provd.domain.disks.recognition import is_unique
@@ -20,6 +20,9 @@ PROPERTIES = ("ID_SERIAL_SHORT", "ID_SERIAL", "DEVLINKS", "ID_WWN_WITH_EXTENSION
 
 _UNCHANGED = re.compile(r"[A-Za-z0-9#+.:=@_-]+")
 """Characters that udev does not replace, and that are not special in a pattern."""
+
+_COMPLETE_LINK = re.compile(r"((-0x|-eui\.|-3)([0-9a-f]{16}){1,2}|(_0x|-)[0-9a-f]{8}|-[0-9]+:[0-9]+)$")
+"""Ends with a number of fixed length, or a USB drive's LUN. In DEVLINKS, no pattern can mark a link's end."""
 
 Patterns = Mapping[str, str]
 
@@ -48,18 +51,20 @@ def disk_selector(selection: DiskSelection) -> dict[str, object]:
 def serial_filter(selection: DiskSelection) -> Patterns:
     """A filter for exactly the selected disks. It is empty if there is none."""
     if selection.chosen:
-        options = [_patterns_of_disk(disk, selection.latest.disks) for disk in selection.erased]
-    else:
-        options = [_patterns_of_name(name) for name in selection.names]
-    filters = (
-        {key: patterns[key] for key, patterns in zip(keys, options, strict=True)}
-        for keys in permutations(PROPERTIES, len(options))
-        if all(key in patterns for key, patterns in zip(keys, options, strict=True))
-    )
-    if selection.chosen:
-        return next(filters, {})
-    # Nothing shows what else a wildcard would match on an unseen machine.
-    return min(filters, key=lambda found: "".join(found.values()).count("*"), default={})
+        known = [_patterns_of_disk(disk, selection.latest.disks) for disk in selection.erased]
+        return _combined([[{key: one[key]} for key in PROPERTIES if key in one] for one in known])
+    return _combined([_filters_of_name(name) for name in selection.names])
+
+
+def _combined(options: Sequence[Sequence[Patterns]]) -> Patterns:
+    """One of the filters of each disk, such that no property is used twice."""
+    if len(options) > len(PROPERTIES):
+        return {}
+    for filters in product(*options):
+        combined = {key: pattern for one in filters for key, pattern in one.items()}
+        if len(combined) == sum(map(len, filters)):
+            return combined
+    return {}
 
 
 def _patterns_of_disk(disk: Disk, among: Sequence[Disk]) -> Patterns:
@@ -88,20 +93,24 @@ def _patterns_of_disk(disk: Disk, among: Sequence[Disk]) -> Patterns:
     return patterns
 
 
-def _patterns_of_name(name: str) -> Patterns:
-    """For a disk that provd has never seen."""
+def _filters_of_name(name: str) -> list[Patterns]:
+    """For a disk that provd has never seen. Its serial number can be the beginning of another one."""
     if form_of(name) is Form.SERIAL:
-        return {"ID_SERIAL_SHORT": name, "ID_SERIAL": f"*_{name}*", "DEVLINKS": f"*_{name}*"}
+        return [{"ID_SERIAL_SHORT": name}, {"ID_SERIAL": f"*_{name}", "DEVLINKS": f"*_{name}_1*"}]
     if form_of(name) is not Form.LINK:
-        return {}
+        return []
     bus, _, rest = name.removeprefix(BY_ID).partition("-")
-    patterns = {"DEVLINKS": f"*{name}*"}
+    by_link: list[Patterns] = [{"DEVLINKS": f"*{name}*"}] if _COMPLETE_LINK.search(name) else []
+    by_serial = {"ID_SERIAL_SHORT": rest.rpartition("_")[2]}
     if bus == "wwn":
-        patterns["ID_WWN_WITH_EXTENSION"] = rest
-    elif bus == "nvme" and rest.startswith(("eui.", "nvme.", "uuid.")):
-        patterns["ID_WWN"] = rest
-    elif bus == "nvme":
-        patterns["ID_SERIAL"] = rest if re.search("_[0-9]{1,3}$", rest) else f"{rest}_1"
-    elif bus in ("ata", "virtio") or (bus == "scsi" and rest.startswith("3")):
-        patterns["ID_SERIAL"] = rest
-    return patterns
+        return [{"ID_WWN_WITH_EXTENSION": rest}, *by_link]
+    if bus == "nvme" and rest.startswith(("eui.", "nvme.", "uuid.")):
+        return [{"ID_WWN": rest}, *by_link]
+    if bus == "nvme":
+        namespace = "" if re.search("_[0-9]{1,3}$", rest) else "_1"
+        return [{"ID_SERIAL": rest + namespace}, {"DEVLINKS": f"*{name}{namespace}*"}]
+    if bus == "ata":
+        return [{"ID_SERIAL": rest}, by_serial]
+    if bus == "virtio" or (bus == "scsi" and rest.startswith("3")):
+        return [{"ID_SERIAL": rest}, *by_link]
+    return by_link or [by_serial]

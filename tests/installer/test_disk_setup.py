@@ -1,6 +1,7 @@
 """From the names in a plan to the disks that the simulated installer erases."""
 
 import json
+from itertools import product
 
 import pytest
 from attrs import evolve
@@ -110,6 +111,15 @@ def test_selects_an_unseen_disk_by_its_serial_number_and_each_link(nvme):
         slots, reported = install(selection, machine)
         assert slots == {wanted.slot}
         assert selection.is_confirmed_by(reported)
+
+
+@pytest.mark.parametrize("nvme", [False, True])
+def test_an_unseen_mirror_spares_disks_with_longer_serial_numbers(nvme):
+    machine = machine_with(["SERIAL1", "SERIAL2", "SERIAL10", "SERIAL20"], nvme=nvme)
+    wanted = machine.disks[:2]
+    for names in product(*((disk.serial, *disk.udev["DEVLINKS"].split()) for disk in wanted)):
+        slots, _ = install(DiskSelection(names=tuple(map(parse_disk, names))), machine, "zfs", "raid1")
+        assert slots == {disk.slot for disk in wanted}
 
 
 def live(name, serial, *signatures, gib=500, **more):
