@@ -6,9 +6,9 @@
 
 checksum() {
     {
-        dd bs=2048 count="$mode_sector" if=/proxmox.iso
+        dd bs=1M iflag=count_bytes count=$((mode_sector * 2048)) if=/proxmox.iso
         cat /placeholder
-        dd bs=2048 skip=$((mode_sector + 1)) if=/proxmox.iso
+        dd bs=1M iflag=skip_bytes skip=$(((mode_sector + 1) * 2048)) if=/proxmox.iso
     } 2>/dev/null | sha256sum | cut -d ' ' -f 1
 }
 
