@@ -38,6 +38,8 @@ WANTED = (
     # disks
     *("drivers/ata/", "drivers/nvme/host/", "drivers/nvme/common/", "drivers/scsi/", "drivers/mmc/"),
     *("drivers/message/fusion/", "drivers/block/virtio_blk", "drivers/usb/storage/"),
+    # the UEFI boot order
+    "fs/efivarfs/",
     # buses, and modules that the others need
     *("drivers/virtio/", "drivers/hv/", "drivers/pci/", "drivers/usb/common/", "drivers/usb/core/"),
     *("drivers/usb/host/", "drivers/net/phy/", "drivers/net/mdio", "drivers/net/pcs/", "drivers/net/mii"),

@@ -68,6 +68,10 @@ def _link(entry: Mapping[str, object]) -> Link | None:
     return None
 
 
+def _boot_entries(numbers: tuple[int, ...]) -> tuple[int, ...]:
+    return tuple(number for number in numbers if 0 <= number <= 0xFFFF)[:MAX_REMEMBERED]
+
+
 def _mac(text: str) -> Mac | None:
     with suppress(Invalid):
         return Mac.parse(text)
@@ -268,6 +272,7 @@ class LiveInfo(MachineInfo):
     memory_mib: Annotated[int | None, _memory] = None
     connected: Annotated[tuple[Link, ...], override(rename="network_interfaces"), _connected] = ()
     """The network cards that have a link."""
+    network_entries: Annotated[tuple[int, ...], _boot_entries] = ()
 
     @property
     def described(self) -> str:
@@ -348,6 +353,8 @@ class UdevInfo:
 
     disks: Annotated[tuple[Disk, ...], _udev_disks]
     nics: Annotated[tuple[Mac, ...], _udev_macs] = ()
+    network_entries: Annotated[tuple[int, ...], _boot_entries] = ()
+    """The relay adds them."""
 
 
 def parse_udev_info(body: bytes) -> UdevInfo:

@@ -345,6 +345,8 @@ class World:
         return await self.register(machine, hostname=self.hostname(machine), **more)
 
     def power_on(self, machine: Machine) -> None:
+        """By hand, with network boot from the boot menu."""
+        machine.boot_order.choose_network_once()
         self.nursery.start_soon(machine.run_until_off)
 
     async def power_on_member(self, machine: Machine) -> None:

@@ -92,7 +92,7 @@ async def test_an_installation(make: Callable[..., Machine], key: Path) -> None:
         machine = make(daemon)
         await run_until(machine, Phase.IDLE)
         paths = [one.path for one in daemon.received if not one.path.startswith("/files/")]
-        assert paths == [SCRIPT, ASK, HOOK, TOLD, SCRIPT]
+        assert paths == [SCRIPT, ASK, HOOK, TOLD]
         assert {one.peer for one in daemon.received} == {IP}
     assert machine.wipes("nvme0n1") == machine.wipes() == 1
     assert machine.phase is Phase.OFF
@@ -217,6 +217,7 @@ async def test_a_failed_webhook_and_reboot_on_error(
         await run_until(machine, Phase.INSTALLER_SHELL)
         assert machine.has_system
         daemon.reboot_on_error, daemon.armed = True, True
+        machine.boot_order.choose_network_once()
         await run_until(machine, Phase.IDLE)
         assert len(daemon.of(TOLD)) == 2
     assert machine.wipes() == 2
@@ -387,6 +388,7 @@ async def test_a_member_comes_and_goes_with_its_power(
         assert not online()
         for armed, member in ((False, True), (True, False)):
             daemon.armed = armed
+            machine.boot_order.choose_network_once()
             with trio.fail_after(TIMEOUT):
                 async with trio.open_nursery() as power:
                     power.start_soon(machine.run_until_off)

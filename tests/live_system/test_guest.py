@@ -229,5 +229,5 @@ async def test_the_relay_outlives_the_initrd_and_sigterm(image: Path, tmp_path: 
         settings = settings_archive({"url": f"http://10.0.2.2:{web.port}", "token": "secret"}, {})
         print(await boot(image, tmp_path, with_relay(initrd, build_system(), settings)))
     reports = {path: text for path, _, text in web.reports}
-    assert reports["/installer-disks"] == '{"disks": {}}\n'
+    assert reports["/installer-disks"] == '{"network_entries": [], "disks": {}}\n'
     assert parse_log(reports["/installer-log"]).error == "no reply from /?token=[removed]"

@@ -40,6 +40,7 @@ def find_settings(boots: Boots) -> Mapping[str, str] | None:
 class LiveSystem:
     settings: Mapping[str, str]
     hardware: Hardware
+    network_entries: list[int]
     release: str
     source_ip: str
     faults: Faults
@@ -111,6 +112,7 @@ class LiveSystem:
                 {"link": f"eth{number}", "mac": nic.mac, "carrier": nic.wired}
                 for number, nic in enumerate(self.hardware.nics)
             ],
+            "network_entries": self.network_entries,
             "memory_mib": self.hardware.memory >> 20,
             "disks": [
                 {

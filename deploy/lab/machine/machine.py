@@ -25,7 +25,7 @@ from deploy.lab.machine import sshd
 from deploy.lab.machine.answer_rules import InstallOrder
 from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.faults import Faults
-from deploy.lab.machine.firmware import network_boot
+from deploy.lab.machine.firmware import DISK, BootOrder, network_boot
 from deploy.lab.machine.hardware import Disk, Hardware, Nic, hostile, in_boot, nuc
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.installer import Installer, find_iso, find_token, leaked_arguments
@@ -97,6 +97,7 @@ class Machine:
         self.mac = self.mac.lower().replace("-", ":")
         self.directory = self.directory.resolve()
         self.directory.mkdir(parents=True, exist_ok=True)
+        self.boot_order.set_up(self.mac)
         basis = self.hardware or nuc(self.mac, self.ip)
         self.hardware = evolve(basis, disks=self.disks or basis.disks, nics=self.nics or basis.nics)
 
@@ -111,6 +112,10 @@ class Machine:
     def root(self) -> Path:
         """The root directory of the installed system."""
         return self.directory / "root"
+
+    @property
+    def boot_order(self) -> BootOrder:
+        return BootOrder(self.directory / "efivars")
 
     @property
     def has_system(self) -> bool:
@@ -160,8 +165,11 @@ class Machine:
         """One boot, starting with the firmware. Returns True to reboot, and False if the machine powered
         itself off."""
         self.boots += 1
-        self._enter(Phase.FIRMWARE, "starts a network boot")
+        self._enter(Phase.FIRMWARE, "starts")
         await self._moment(1)
+        if self.boot_order.take_next() == DISK and self.has_system:
+            return await self._run_installed()
+        self._say("starts a network boot")
         boots = await network_boot(self.public_url, self.mac, self._hardware(), self.ip, self._say)
         settings = find_settings(boots) if boots is not None else None
         if boots is not None and settings is not None and "task" in settings:
@@ -191,6 +199,7 @@ class Machine:
             return None
         system = LiveSystem(
             settings=settings,
+            network_entries=self.boot_order.network_entries,
             hardware=self._hardware(),
             release=self.release,
             source_ip=self.ip,
@@ -251,7 +260,7 @@ class Machine:
         if not {"proxmox-start-auto-installer", "proxauto"} & set(boots.kernel.arguments.split()):
             raise InstallerRefused("the graphical installer waits for input")
         installer = Installer(hardware=hardware, release=self.release, source_ip=self.ip, say=self._say)
-        await relay.send_disks(hardware)
+        await relay.send_disks(hardware, self.boot_order.network_entries)
         order = await installer.fetch_order(
             f"{self.public_url}/api/boot/answer",
             token=find_token(boots),
@@ -279,6 +288,7 @@ class Machine:
         await self._moment(2)
         machine_id, keys = await self._write_system(order, boots, first_boot)
         self.write_boot_loader(order)
+        self.boot_order.put_first(DISK)
         await relay.log("INFO: Installation done.")
         await self._report(installer, order, machine_id, keys)
         await self._moment(1)
@@ -287,7 +297,7 @@ class Machine:
     async def _write_system(
         self, order: InstallOrder, boots: Boots, first_boot: bytes | None
     ) -> tuple[str, dict[str, str]]:
-        leaked = leaked_arguments(boots.kernel.arguments)
+        leaked = leaked_arguments(f"vmlinuz {boots.kernel.arguments}")  # iPXE adds the name on UEFI
         machine_id = build_root(self.root, order, leaked=leaked, first_boot=first_boot)
         ip = self._address(order)
         install_pve_tools(

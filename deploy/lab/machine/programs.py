@@ -13,10 +13,10 @@ POWER = "run/initctl"
 """A FIFO like that of sysvinit: the machine reads `reboot` or `poweroff` from it."""
 
 _SILENT = (
-    *("update-initramfs", "proxmox-boot-tool", "grub-install", "efibootmgr"),
+    *("update-initramfs", "proxmox-boot-tool", "grub-install"),
     *("modprobe", "rmmod", "sysctl", "hostnamectl", "timedatectl"),
     *("pvesm", "pvenode", "findfs", "mount", "umount", "swapon", "df", "ifquery"),
-    *("apt", "dpkg", "service", "pvesubscription"),
+    *("apt", "dpkg", "service", "pvesubscription", "debconf-set-selections"),
 )
 # From psmisc, which Proxmox VE does not install.
 _MISSING = ("fuser", "killall", "pstree")
@@ -109,6 +109,16 @@ kind="$(sed 's/^osd$/LVM2_member/' "$disk/kind")"
 [ "$kind" = LVM2_member ] || label="$(cat "$disk/name")"
 echo "NAME=\\"${last#/dev/}\\" FSTYPE=\\"$kind\\" LABEL=\\"$label\\" MOUNTPOINT=\\"\\""
 """
+# See `firmware.BootOrder`.
+_EFIBOOTMGR = """\
+cd "$PROVD_ROOT/../efivars" 2>/dev/null || exit 2
+case "$*" in
+    -v) echo "BootOrder: $(cat BootOrder)"; cat entries;;
+    "-q -o "*) printf %s "$3" >new && mv new BootOrder;;
+    "-q -n "*) printf %s "$3" >new && mv new BootNext;;
+    *) exit 1;;
+esac
+"""
 _SYSTEMCTL = """\
 for word; do
     case "$word" in reboot|poweroff|halt) exec "$PROVD_ROOT/usr/local/bin/$word";; esac
@@ -129,6 +139,7 @@ def install_programs(root: Path) -> None:
     bodies |= {"update-grub": _UPDATE_GRUB, "apt-get": _APT_GET, "dpkg-query": _DPKG_QUERY}
     bodies["apt-mark"] = "dpkg-query -W -f '${Package}'\n"
     bodies["findmnt"] = _FINDMNT
+    bodies["efibootmgr"] = _EFIBOOTMGR
     bodies["udevadm"] = _UDEVADM
     bodies |= {"zpool": _ZPOOL, "zfs": _ZFS, "vgs": _VGS, "pvs": _VGS, "lsblk": _LSBLK}
     bodies["hostname"] = 'if [ $# -eq 0 ]; then cat "$PROVD_ROOT/etc/hostname"; fi\n'

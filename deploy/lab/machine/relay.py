@@ -24,8 +24,9 @@ class Relay:
     source_ip: str
     _lines: list[str] = field(init=False, factory=lambda: ["INFO: Starting auto installer"])
 
-    async def send_disks(self, hardware: Hardware) -> None:
-        await self._send("installer-disks", udev_file(hardware))
+    async def send_disks(self, hardware: Hardware, network_entries: list[int]) -> None:
+        report = {"network_entries": network_entries, **json.loads(udev_file(hardware))}
+        await self._send("installer-disks", json.dumps(report))
 
     async def log(self, *lines: str) -> None:
         self._lines.extend(lines)

@@ -59,6 +59,8 @@ class DiskSelection:
     """What the installer has listed in this boot. It counts once its machine is known to be the host."""
     asked: bool = False
     """provd has asked an operator at least once."""
+    network_entries: tuple[int, ...] = ()
+    """The UEFI entries for network boot that come before the disks, until the installer changes that."""
 
     @classmethod
     def shown(

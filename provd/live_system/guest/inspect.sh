@@ -1,5 +1,6 @@
 # Functions that describe the machine and what is on its disks. They only read.
 
+. /boot-order.sh
 . /disks.sh
 
 QUIET_SECONDS=5
@@ -90,6 +91,7 @@ describe_machine() {
     printf '"serial": "%s", "name": "%s"}, ' "$(text $dmi/product_serial)" "$(text $dmi/product_name)"
     printf '"baseboard": {"serial": "%s"}, ' "$(text $dmi/board_serial)"
     printf '"chassis": {"serial": "%s"}}, ' "$(text $dmi/chassis_serial)"
+    printf '"network_entries": [%s], ' "$(leading_network_entries)"
     kib=$(awk '/^MemTotal/ { print $2 }' /proc/meminfo 2>/dev/null)
     printf '"memory_mib": %s, "network_interfaces": [' $((${kib:-0} / 1024))
     comma=
@@ -124,6 +126,7 @@ set_other_cards() {
 # Report the machine until provd knows which disks the installer will erase. Sets `disks` to their devices.
 inspect() {
     say "inspecting the machine"
+    [ ! -d $efivars ] || { modprobe -q efivarfs; mount -t efivarfs efivarfs $efivars; } 2>/dev/null
     set_other_cards up
     wait_for_disks
     failures=0 orders=

@@ -1,13 +1,21 @@
 # Runs beside the Proxmox installer, and sends its disk list and its log to provd. It only reads.
 # Each report has the whole log, shortened, so a lost or repeated report does no harm.
 . /settings
+. /boot-order.sh
 . /installer-log.sh
 
 installer=/proc/1/root
+efivars=$installer$efivars
 disk_list=$installer/run/proxmox-installer/run-env-udev.json
 
 # After an error, the installer sends SIGTERM to all processes at once, and SIGKILL two seconds later.
 trap '' HUP INT TERM
+
+# Unlike sleep, this starts no process. Ten of them in a second would slow down the installer on a weak machine.
+mkfifo /tmp/silence
+pause() {
+    read -r -t 0.2 _ <>/tmp/silence
+}
 
 # send KIND FILE. Fails if another attempt can help.
 send() {
@@ -15,10 +23,11 @@ send() {
         2>"/tmp/$1.errors" || grep -Eq 'HTTP/[0-9.]* (400|404|413) ' "/tmp/$1.errors"
 }
 
-# The list is one line, so it is complete when it has a line end.
+# The list is one line, so it is complete when it has a line end. The boot order is added to it.
 send_disks() {
-    until [ -s $disk_list ] && [ "$(tail -c 1 $disk_list | wc -l)" = 1 ]; do sleep 0.2; done
-    until send installer-disks $disk_list; do sleep 2; done
+    until [ -s $disk_list ] && [ "$(tail -c 1 $disk_list | wc -l)" = 1 ]; do pause; done
+    sed "1s/^{/{\"network_entries\": [$(leading_network_entries)], /" $disk_list >/tmp/disks
+    until send installer-disks /tmp/disks; do sleep 2; done
 }
 
 has_exited() {
@@ -28,7 +37,7 @@ has_exited() {
 # Wait about five seconds, or until the installer has ended.
 wait_for_news() {
     for _ in $(seq 25); do
-        sleep 0.2
+        pause
         [ -z "$ended" ] && [ -e $installer/tmp/auto_installer.log ] || continue
         pid=${pid:-$(pidof -s proxmox-auto-installer)}
         if has_exited || { [ -z "$pid" ] && grep -q '^ERROR: ' $installer/tmp/auto_installer.log; }; then

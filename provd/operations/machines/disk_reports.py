@@ -21,7 +21,7 @@ from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.machines.hardware import Disk, hardware_name
 from provd.domain.machines.identity import Match, compare
 from provd.installer.disk_setup import serial_filter
-from provd.installer.reports import parse_live_info
+from provd.installer.reports import UdevInfo, parse_live_info
 from provd.operations.machines.active_host import ActiveHost
 from provd.progress.deadlines import HostDeadlines
 from provd.store import hosts, operations
@@ -58,6 +58,9 @@ class DiskReports:
     def _read(self, active: ActiveHost) -> DiskSelection:
         return self.fleet.store.read(lambda db: self.selection(db, active))
 
+    def network_entries(self, active: ActiveHost) -> tuple[int, ...]:
+        return self._read(active).network_entries
+
     async def restarted(self, active: ActiveHost) -> None:
         """The kernel names of the last boot mean nothing any more."""
         await self._update(active, DiskSelection.after_restart)
@@ -72,15 +75,25 @@ class DiskReports:
         # The request for the answer file decides about another machine, and about disks without a driver.
         if compare(known, info.identity) is Match.OTHER or not found.disks:
             return INSTALL
-        if self._read(active).seen != found and not self._lists.allows(active.host.id):
+
+        def step(before: DiskSelection) -> DiskSelection:
+            return evolve(before.after_list(found), network_entries=info.network_entries)
+
+        stored = self._read(active)
+        if step(stored) != stored and not self._lists.allows(active.host.id):
             return WAIT
-        selection = await self._update(active, lambda before: before.after_list(found), info.described)
+        selection = await self._update(active, step, info.described)
         return WAIT if selection.question else " ".join([INSTALL, *(one.device for one in selection.erased)])
 
-    async def listed(self, active: ActiveHost, disks: tuple[Disk, ...]) -> None:
+    async def listed(self, active: ActiveHost, udev: UdevInfo) -> None:
         """Keep the installer's list for its request of the answer file."""
         if self._lists.allows(active.host.id):
-            await self._update(active, lambda before: evolve(before, installer_disks=disks))
+            await self._update(
+                active,
+                lambda before: evolve(
+                    before, installer_disks=udev.disks, network_entries=udev.network_entries
+                ),
+            )
 
     async def for_answer(self, active: ActiveHost) -> DiskSelection:
         """Wait for what is still missing, as long as the installer waits for its answer file."""

@@ -272,6 +272,7 @@ class InstallerRequests:
             key_expires=answer.at + KEY_LIVES,
             gpu=self._server_type(active.host).gpu,
             hostname=active.host.hostname,
+            network_entries=self.disks.network_entries(active),
         )
 
     async def installed(self, host_id: HostId, token: Secret, body: bytes) -> None:

@@ -72,7 +72,7 @@ class LiveReports:
         if kind == Report.INSPECTION:
             return f"{await self.disks.inspected(active, body)}\n"
         if udev is not None:
-            await self.disks.listed(active, udev.disks)
+            await self.disks.listed(active, udev)
             return "noted\n"
         text = one_line(body.decode(errors="replace"), LONGEST_REPORT)
         self.heard(Contact(mac=active.host.mac, hop=Hop.LIVE_SYSTEM, message=text))
