@@ -11,6 +11,7 @@ from attrs import define
 
 from cluster.served_cluster import NET, PASSWORD, served_cluster
 from deploy.lab.cluster import Cluster
+from deploy.lab.cluster.api_node import default_mac
 from deploy.lab.cluster.state import Guest
 from provd.config.provisioning import load_config
 from provd.domain.activity import Activity
@@ -73,7 +74,8 @@ class World:
         ]
 
     async def register(self, name: str, options: HostOptions | None = None, number: int = 3) -> Host:
-        mac = Mac.parse(f"52:54:00:00:00:{number:02}")
+        member = self.cluster.read().nodes.get(name)
+        mac = Mac.parse(default_mac(member.nodeid) if member else f"52:54:00:00:00:{number:02}")
         return await self.parts.host_registry.register(
             HostDefinition(mac=mac, server_type="compute", hostname=name, options=options or HostOptions()),
             "a test",

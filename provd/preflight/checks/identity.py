@@ -14,9 +14,11 @@ def name(facts: Facts) -> Check:
     if member is None:
         return ok("name", f"The name {facts.name} is unique.")
     listed_as = f"node ID {member.nodeid}, address {member.address or 'unknown'}"
-    if facts.machine is not None and facts.machine.links:
-        cards = f"network cards: {listed([str(link.mac) for link in facts.machine.links])}"
-        if facts.machine.has(facts.host.mac):
+    machine = facts.machine if facts.machine is not None and facts.machine.links else facts.lookup.namesake
+    # New hardware can replace a member that is offline.
+    if machine.has(facts.host.mac) or (machine.links and member.online):
+        cards = f"network cards: {listed([str(link.mac) for link in machine.links])}"
+        if machine.has(facts.host.mac):
             return ok("name", f"The cluster member {member.name} is this host.", f"{listed_as}, {cards}")
         return blocked(
             "name",
@@ -25,14 +27,6 @@ def name(facts: Facts) -> Check:
             cards,
             "Correct the MAC address or the name of this host.",
         )
-    found = facts.lookup.found
-    if (
-        found is not None
-        and found.certain
-        and facts.is_this_host(found.member.name)
-        and not found.member.former
-    ):
-        return ok("name", f"The cluster member {member.name} is this host.", f"{listed_as}, {found.evidence}")
     own = {str(address) for address in (facts.host.ip, *facts.wanted_addresses) if address is not None}
     theirs = {str(member.address), *member.links.values()}
     if own & theirs:
