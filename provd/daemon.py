@@ -25,7 +25,7 @@ from provd.notifications import certificates
 from provd.operations import inventory_outbox
 from provd.operations.hardware_history import MemberHardware
 from provd.store import activity
-from provd.store.cluster import rejoins
+from provd.store.cluster import rejoins, snapshots
 from provd.store.database import Db, now
 from provd.store.reserve import fill_reserve
 from provd.store.retry import until_available
@@ -182,11 +182,12 @@ async def resume_operations(
 
 
 async def prune(parts: Parts) -> None:
-    """Delete old activity rows and expired keys of failed joins, every hour."""
+    """Delete old activity rows, old snapshots and expired keys of failed joins, every hour."""
 
     def forget(db: Db) -> None:
         activity.prune(db, now())
         rejoins.forget_expired(db, now())
+        snapshots.prune(db)
 
     while True:
         await until_available("the hourly clean-up", partial(parts.store.write, forget))

@@ -51,11 +51,9 @@ from provd.netboot.power.control import PowerControl
 from provd.netboot.power.passwords import PowerPasswords
 from provd.netboot.shim_finder import ShimFinder
 from provd.notifications.notifier import Notifier, read_targets
-from provd.operations.apply_profile import ApplyProfile
 from provd.operations.boot_once import ToolStarter
-from provd.operations.clean_up import HostCleanUp
 from provd.operations.create_cluster import ClusterCreator
-from provd.operations.decommission import Decommission, DecommissionStarter
+from provd.operations.decommission import DecommissionStarter
 from provd.operations.inventory import hardware_id_of, unregister
 from provd.operations.machines.boot_scripts import BootScripts
 from provd.operations.machines.disk_reports import DiskReports
@@ -65,13 +63,14 @@ from provd.operations.machines.live_reports import LiveReports
 from provd.operations.machines.wipe_reports import WipeReports
 from provd.operations.mark_ready import ReadyMarker
 from provd.operations.network_start import NetworkStart
-from provd.operations.rebuild import Rebuild, RebuildStarter
+from provd.operations.rebuild import RebuildStarter
 from provd.operations.registration import HostRegistry
-from provd.operations.rejoin import Rejoin
 from provd.operations.renew_cluster import ClusterRenewer
-from provd.operations.runner import Workflow, open_operations
+from provd.operations.runner import open_operations
+from provd.operations.sequence import Sequencer
 from provd.operations.start_wipe import WipeStarter
-from provd.operations.wipe import DiskWipe, WipeWorkflow
+from provd.operations.steps.context import Services
+from provd.operations.wipe import DiskWipe
 from provd.preflight.collect import Preflight
 from provd.preflight.comeback import ComebackReader
 from provd.preflight.last_check import LastCheck
@@ -158,13 +157,18 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             members=member_machines,
             reader=MemberReader(admin, connection),
         )
-        rebuild, rejoin = (
-            workflow(
+        disk_wipe = DiskWipe(
+            fleet=fleet, network_start=network_start, deadlines=deadlines, installer_access=installer_access
+        )
+        sequencer = Sequencer(
+            Services(
                 config=config,
-                access=access,
                 fleet=fleet,
+                access=access,
+                admin=admin,
                 keys=keys,
                 passwords=passwords,
+                protection=protection,
                 network_start=network_start,
                 deadlines=deadlines,
                 leave=leave,
@@ -173,42 +177,15 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 profiles=profiles,
                 old_system=old_system,
                 last_check=LastCheck(preflight),
-            )
-            for workflow in (Rebuild, Rejoin)
-        )
-        disk_wipe = DiskWipe(
-            fleet=fleet, network_start=network_start, deadlines=deadlines, installer_access=installer_access
-        )
-        workflows: Mapping[Kind, Workflow] = {
-            Kind.REBUILD: rebuild,
-            Kind.REJOIN: rejoin,
-            Kind.WIPE: WipeWorkflow(fleet=fleet, protection=protection, disk_wipe=disk_wipe),
-            Kind.DECOMMISSION: Decommission(
-                fleet=fleet,
-                passwords=passwords,
-                leave=leave,
-                protection=protection,
                 disk_wipe=disk_wipe,
                 remove_from_inventory=partial(remove_from_inventory, config, environ),
-            ),
-            Kind.PROFILE: ApplyProfile(
-                access=access, fleet=fleet, admin=admin, profiles=profiles, old_system=old_system
-            ),
-        }
-        clean_up = HostCleanUp(
-            access=access,
-            fleet=fleet,
-            keys=keys,
-            passwords=passwords,
-            leave=leave,
-            join=join,
-            old_system=old_system,
+            )
         )
         downloads = Downloads(partial(boot_servers.report_download, fleet, trail.heard))
         async with (
             logins,
             open_image_jobs(config, fleet) as image_jobs,
-            open_operations(fleet, workflows, clean_up) as operations,
+            open_operations(fleet, sequencer) as operations,
         ):
             rebuild_starter = RebuildStarter(
                 access=access,
@@ -257,13 +234,18 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 usual_times=UsualTimes(store),
                 membership_lock=membership_lock,
                 operations=operations,
+                sequencer=sequencer,
                 rebuild_starter=rebuild_starter,
                 ready_marker=ReadyMarker(access=access, fleet=fleet, survey=connection.survey),
                 cluster_creator=ClusterCreator(
                     access=access, server_types=server_types, fleet=fleet, rebuilds=rebuild_starter
                 ),
                 cluster_renewer=ClusterRenewer(
-                    fleet=fleet, rebuilds=rebuild_starter, protection=protection, survey=connection.survey
+                    fleet=fleet,
+                    starters={Kind.REBUILD: rebuild_starter},
+                    passwords=passwords,
+                    protection=protection,
+                    survey=connection.survey,
                 ),
                 decommission_starter=decommission_starter,
                 wipe_starter=WipeStarter(

@@ -20,6 +20,7 @@ from provd.cli.errors import EXIT_INTERRUPTED, Blocked, Failed, WrongUse
 from provd.cli.hosts import host, preflight
 from provd.cli.hosts_file import apply, export
 from provd.cli.images import image
+from provd.cli.leftovers import leftovers, repair
 from provd.cli.login import login, logout
 from provd.cli.machines import machine
 from provd.cli.operations import operation
@@ -115,7 +116,7 @@ def man_page() -> None:
     click.echo(render(provd), nl=False)
 
 
-for command in (power, boot_once, trust_bmc, wipe):
+for command in (power, boot_once, trust_bmc, wipe, leftovers, repair):
     host.add_command(command)
 operation.add_command(certificate)
 operation.add_command(disks)

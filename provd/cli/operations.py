@@ -168,5 +168,7 @@ def finish(client: Client, started: Json, waits: bool, output: str) -> None:
     if waits:
         check_outcome(started)
         click.echo(f"Done: {title}", err=True)
+        if started["detail"]:
+            click.secho(f"Warning: {started['detail']}", fg="yellow", err=True)
     elif output != "json":
         click.echo(f"Started {title}. To follow it: provd operation log -f {started['id']}", err=True)

@@ -45,6 +45,11 @@ class Steps:
             until = seconds_of(step["until"]) if step["until"] else time.time()
             took = duration(max(0, until - seconds_of(step["since"]))) if step["since"] else ""
             grid.add_row(self._spinner if spins else Text(symbol, style), Text(step["title"], style), took)
+            for one in step.get("steps", ()):  # An older daemon sends none.
+                if one["outcome"] == "failed":
+                    grid.add_row("", Text(f"  ✗ {one['title']}", "red"), "")
+                elif one["since"] and not one["outcome"] and one["title"] != step["title"]:
+                    grid.add_row("", Text(f"  {one['title']}…", "cyan"), "")
         return Group(grid, *(Text(note, "yellow") for note in self.notes))
 
 

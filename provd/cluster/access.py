@@ -83,9 +83,10 @@ class ClusterAccess:
     def exists(self) -> bool:
         return self.section.existing_node is not None
 
-    def joins(self, host: Host) -> bool:
-        """Whether `host` is to be a member of the cluster."""
-        clustered = self._config.proxmox.existing_node is not None or self.created is not None
+    def joins(self, host: Host, db: Db | None = None) -> bool:
+        """Whether `host` is to be a member of the cluster. A transaction passes its `db`."""
+        created = self.created if db is None else created_cluster.get(db)
+        clustered = self._config.proxmox.existing_node is not None or created is not None
         return clustered and not self._server_types.is_standalone(host)
 
     def can_log_in(self, host: Host) -> bool:

@@ -5,11 +5,12 @@ from collections.abc import Sequence
 from attrs import field, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.hosts import Host
-from provd.domain.operations import Departure, Operation, Safeguards, Stage
+from provd.domain.cluster.snapshot import Membership, Snapshot
+from provd.domain.hosts import Host, HostId
+from provd.domain.operations import Departure, Kind, Operation, Safeguards, Stage
 from provd.domain.text.secrets import Secret
 from provd.store import profile_steps
-from provd.store.cluster import departures, safeguards
+from provd.store.cluster import departures, safeguards, snapshots
 from provd.store.host_changes import Fleet
 from provd.store.profile_steps import ProfileStep
 
@@ -34,6 +35,25 @@ class OperationContext:
         return self.fleet.host(self.operation.host_id)
 
     @property
+    def host_id(self) -> HostId:
+        assert self.operation.host_id is not None, "a host with an operation is not removed"
+        return self.operation.host_id
+
+    @property
+    def snapshot(self) -> Snapshot | None:
+        """The one to restore: the pinned one. An operation that installs nothing can also use the latest."""
+        pinned = self.fleet.store.read(lambda db: snapshots.pinned(db, self.host_id))
+        if pinned is None and self.operation.kind in (Kind.PROFILE, Kind.REPAIR):
+            return self.fleet.store.read(lambda db: snapshots.latest(db, self.host_id))
+        return pinned
+
+    @property
+    def membership(self) -> Membership:
+        """The entry that the host had in the cluster, also before failed attempts."""
+        snapshot = self.snapshot
+        return snapshot.facts.membership if snapshot is not None else Membership()
+
+    @property
     def departure(self) -> Departure | None:
         """The host's former cluster membership, and how far it has left it now. None: it was no member."""
         return self.fleet.store.read(lambda db: departures.of(db, self.operation.id))
@@ -43,6 +63,10 @@ class OperationContext:
         """Whether the host is still a cluster member that this operation removes."""
         departure = self.departure
         return departure is not None and departure.stage is not Stage.LEFT
+
+    @property
+    def has_left(self) -> bool:
+        return self.departure is not None and not self.must_leave
 
     @property
     def safeguards(self) -> Safeguards:

@@ -12,7 +12,7 @@ from provd.web.hosts.host_cards import installation, inventory, machine_view
 from provd.web.hosts.host_status import blocked, outlook
 from provd.web.hosts.host_views import delay_of, delay_view, one_host
 from provd.web.json_views import View, activity_view, operation_view, rfc3339
-from provd.web.operations.operation_status import progress, step_view
+from provd.web.operations.operation_status import progress
 
 NO_LAN = "provd has no address on the hosts' LAN: Wake-on-LAN needs pxe.enabled: true"
 
@@ -53,9 +53,9 @@ def operation_standing(parts: Parts, operation: Operation) -> View:
     _, first_line = parts.store.read(lambda db: activity.extent(db, operation.id))
     steps = [
         {
-            **step_view(step),
-            "name": step.station.name,
-            "line": step.line or (step.since and first_line) or None,
+            **step,
+            "name": step["title"],
+            "line": step["line"] or (step["since"] and first_line) or None,
         }
         for step in found["steps"]
     ]

@@ -4,8 +4,7 @@ from attrs import field, frozen
 
 from provd.domain.checks import Check, ok, warning
 from provd.domain.errors import StoreError
-from provd.domain.hosts import OperationId
-from provd.store import saved_settings
+from provd.store.cluster import snapshots
 from provd.store.database import Db
 from provd.store.machines import power
 from provd.system.keys import RESTORE_KEY, Seal
@@ -16,7 +15,7 @@ NAME = "Sealing key"
 @frozen(eq=False)
 class SealedValues:
     seal: Seal
-    _archives: dict[OperationId, bool] = field(init=False, factory=dict)
+    _archives: dict[int, bool] = field(init=False, factory=dict)
     """Whether each opens. They are large and never change."""
 
     def check(self, db: Db) -> Check:
@@ -24,9 +23,7 @@ class SealedValues:
             host for host, context, sealed in power.all_passwords(db) if not self._opens(sealed, context)
         }
         settings = {
-            host
-            for host, one in saved_settings.newest_by_host(db).items()
-            if not self._archive_opens(db, one)
+            host for host, one in snapshots.newest_by_host(db).items() if not self._archive_opens(db, one)
         }
         lost = {"power passwords": passwords, "saved settings": settings}
         names = [f"the {what} of {', '.join(sorted(hosts))}" for what, hosts in lost.items() if hosts]
@@ -39,11 +36,13 @@ class SealedValues:
             "the next rebuild of a member saves its settings again.",
         )
 
-    def _archive_opens(self, db: Db, operation_id: OperationId) -> bool:
-        if operation_id not in self._archives:
-            saved, context = saved_settings.of(db, operation_id), saved_settings.seal_context(operation_id)
-            self._archives[operation_id] = saved is None or self._opens(saved.sealed_archive, context)
-        return self._archives[operation_id]
+    def _archive_opens(self, db: Db, snapshot_id: int) -> bool:
+        if snapshot_id not in self._archives:
+            try:
+                self._archives[snapshot_id] = bool(snapshots.archive(db, snapshot_id, self.seal))
+            except StoreError:
+                self._archives[snapshot_id] = False
+        return self._archives[snapshot_id]
 
     def _opens(self, sealed: bytes, context: str) -> bool:
         try:

@@ -95,6 +95,7 @@ class Event(StrEnum):
     OPERATION_PAUSED = "operation.paused"
     """The database may be out of date: an operator has to resume or cancel it."""
     OPERATION_RESUMED = "operation.resumed"
+    REPAIR_STARTED = "operation.repair_started"
     OPERATION_WAITS = "operation.waits"
     """Another operation changes the cluster, or the cluster cannot take a change now."""
     REBUILD_OVERRIDDEN = "rebuild.overridden"

@@ -164,6 +164,10 @@ class ProfileFailed(OutsideFailed):
     """A step of a host's profile failed. The host works without it."""
 
 
+class Incomplete(OutsideFailed):
+    """A step failed and has logged why. The operation continues, and the step can be repeated later."""
+
+
 class InventoryFailed(OutsideFailed):
     """The inventory request failed. provd retries it, and the operation does not fail."""
 

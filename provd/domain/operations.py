@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from enum import StrEnum
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Node
@@ -12,7 +12,7 @@ from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
 from provd.domain.hosts import HostId, OperationId, StaticAddress
 from provd.domain.installation.layout import Layout
-from provd.domain.lifecycle import BOOTS, REBUILD_STATES, SETTLED, Boots, State
+from provd.domain.lifecycle import REBUILD_STATES, State
 from provd.domain.machines.identity import Identity
 from provd.domain.machines.wipe import WipedDisk
 
@@ -27,16 +27,68 @@ class Kind(StrEnum):
     """Applies the profile of a running member again."""
     WIPE = "wipe"
     """Erases disks."""
+    REPAIR = "repair"
+    """Repeats the steps that resolve what earlier operations have left behind."""
 
 
-STATES: Mapping[Kind, Sequence[State]] = {
-    Kind.REBUILD: REBUILD_STATES,
-    Kind.REJOIN: REBUILD_STATES[REBUILD_STATES.index(State.FIRST_BOOT) :],
-    Kind.DECOMMISSION: (),
-    Kind.PROFILE: (State.READY,),
-    Kind.WIPE: (),
+@frozen(kw_only=True)
+class Traits:
+    """What pages and notifications say about a kind of operation. `{host}` is the host's name."""
+
+    done: str
+    """The title of the notification."""
+    running: str
+    """While it has not changed the state of its host."""
+    stopped: str
+    """How it leaves a host whose state it has not changed."""
+    again: str
+    """The part of the host's page that starts it again."""
+    again_label: str
+    states: Sequence[State] = ()
+    """Those that it leads its host through."""
+
+
+_REBUILD = Traits(
+    done="{host} is ready",
+    running="Nothing was erased yet. The host is preparing to leave the cluster.",
+    stopped="{host} keeps its system and stays in the cluster.",
+    again="rebuild",
+    again_label="Rebuild again",
+    states=REBUILD_STATES,
+)
+
+TRAITS: Mapping[Kind, Traits] = {
+    Kind.REBUILD: _REBUILD,
+    Kind.REJOIN: evolve(_REBUILD, states=REBUILD_STATES[REBUILD_STATES.index(State.FIRST_BOOT) :]),
+    Kind.DECOMMISSION: Traits(
+        done="{host} was removed",
+        running="The host leaves the cluster, then provd forgets it.",
+        stopped="{host} stays registered.",
+        again="remove",
+        again_label="Remove again",
+    ),
+    Kind.PROFILE: Traits(
+        done="The profile of {host} was applied",
+        running="The host works as before.",
+        stopped="{host} works as before. Settings that were already applied stay.",
+        again="profile",
+        again_label="Apply again",
+    ),
+    Kind.WIPE: Traits(
+        done="{host} was erased",
+        running="The page of the operation shows the disks.",
+        stopped="{host} stays registered.",
+        again="wipe",
+        again_label="Erase again",
+    ),
+    Kind.REPAIR: Traits(
+        done="{host} was repaired",
+        running="The host works as before.",
+        stopped="{host} works as before. Its page lists what is left.",
+        again="leftovers",
+        again_label="Repair again",
+    ),
 }
-"""The states of the host during an operation, in order."""
 
 
 class Guests(StrEnum):
@@ -184,10 +236,3 @@ class Operation:
     def test_seconds(self) -> float:
         """The longest time for the whole hardware test, with the disks."""
         return 60 * (self.test_minutes + DISK_TEST_MINUTES) if self.test_minutes else 0
-
-
-def will_erase(operation: Operation, state: State) -> bool:
-    """Whether the operation erases disks of its host, which is in `state`, and may not have done so yet."""
-    if operation.kind is Kind.WIPE:
-        return True
-    return operation.kind is Kind.REBUILD and (state in SETTLED or BOOTS[state] is Boots.INSTALLER)

@@ -104,9 +104,7 @@ async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
             async with ssh.open() as session:
                 if not (await session.run(restart_command())).stdout.strip():
                     return
-        except AuthRefused:
-            return  # provd was restarted after it had removed its key: all of this is done
-        except HostKeyMismatch:
+        except (AuthRefused, HostKeyMismatch):
             raise
         except SshFailed:
             pass  # the restart ended the connection

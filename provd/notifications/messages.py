@@ -8,7 +8,7 @@ from attrs import frozen
 
 from provd.domain.activity import Activity, Event
 from provd.domain.notifications import TOPICS, Topic
-from provd.domain.operations import Kind, Operation
+from provd.domain.operations import TRAITS, Operation
 from provd.domain.text.wording import capitalized, duration
 
 MOST_LISTED = 10
@@ -55,12 +55,6 @@ class Message:
     text: str
 
 
-RESULTS = {
-    Kind.DECOMMISSION: "{} was removed",
-    Kind.PROFILE: "The profile of {} was applied",
-    Kind.WIPE: "{} was erased",
-}
-
 TEST = Message(
     kind="info", title="Test notification", text="Notifications from provd arrive here. No action is needed."
 )
@@ -76,9 +70,11 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
         case Topic.ATTENTION if line.event == Event.CLUSTER_RENEWAL_PAUSED:
             title = "The renewal of the cluster is paused"
         case Topic.READY if operation is not None and operation.finished_at is not None:
-            title = RESULTS.get(operation.kind, "{} is ready").format(name)
+            title = TRAITS[operation.kind].done.format(host=name)
             took = duration((operation.finished_at - operation.started_at).total_seconds())
             text = f"The {operation.kind} took {took}."
+            if operation.detail:
+                title, text = f"{title}, with problems", f"{text} {capitalized(operation.detail)}"
         case Topic.FAILED if operation is not None:
             title, text = capitalized(f"{operation.kind} of {name} failed"), operation.detail
         case Topic.IDENTITY:

@@ -1,108 +1,32 @@
-"""Removes a host for good: from the cluster, its HA rules, the inventory, and provd.
+"""Starts the removal of a host: from the cluster, its HA rules, the inventory, and provd.
 
 Its disks are left alone, unless an operator also wants them erased. With provd's own SSH key to the cluster,
 the host is powered off at the end. Without it, the operator powers it off, and it is removed when the cluster
 sees it offline.
 """
 
-from collections.abc import Awaitable, Callable
 from contextlib import suppress
 
 import trio
-from attrs import evolve, frozen
+from attrs import evolve
 
 from provd.cluster.access import ClusterAccess
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.credentials.passwords import ClusterPasswords
-from provd.cluster.leave.leave import ClusterLeave
-from provd.cluster.operation_context import OperationContext
 from provd.cluster.status.survey import read_cluster
-from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import FIELDS, Node, Survey
 from provd.domain.cluster.recognition import Lookup
-from provd.domain.errors import ClusterFailed, Conflict, InventoryFailed
+from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId
-from provd.domain.operations import Departure, Guests, Kind, Operation, OperationOptions, Safeguards
+from provd.domain.operations import Guests, Kind, Operation, OperationOptions, Safeguards
 from provd.domain.text.secrets import Secret
 from provd.operations.runner import Operations
-from provd.operations.wipe import DiskWipe, check_can_go, known_disks
+from provd.operations.wipe import known_disks
 from provd.preflight.checks.membership import other_member
 from provd.preflight.collect import Preflight
-from provd.preflight.protection import Protection
-from provd.store import hosts
-from provd.store.cluster import departures, safeguards
-from provd.store.host_changes import Change, Fleet
-from provd.store.machines import wipes
+from provd.store.host_changes import Fleet
 
 LOOK_SECONDS = 5.0
-
-RemoveFromInventory = Callable[[Host], Awaitable[str]]
-"""Removes a host from the inventory and returns what to report. Raises `InventoryFailed`."""
-
-
-@frozen(kw_only=True, eq=False)
-class Decommission:
-    fleet: Fleet
-    passwords: ClusterPasswords
-    leave: ClusterLeave
-    protection: Protection
-    disk_wipe: DiskWipe
-    remove_from_inventory: RemoveFromInventory
-
-    def on_start(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
-        check_can_go(host, self.protection)
-        if options.member is not None:
-            departures.put(change.db, operation.id, Departure.of(options.member, options))
-            safeguards.put(change.db, operation.id, options.safeguards)
-        if options.disks is not None:
-            self.disk_wipe.prepare(change, host, operation, options)
-        change.note(
-            NewActivity(
-                event=Event.HOST_LEAVES,
-                message=f"removal from cluster and inventory started by {operation.started_by}",
-                host_id=host.id,
-                operation_id=operation.id,
-            )
-        )
-
-    def on_resume(self, change: Change, host: Host) -> None:
-        self.disk_wipe.on_resume(change, host)
-
-    async def run(self, operation: Operation) -> None:
-        context = OperationContext(fleet=self.fleet, operation=operation)
-        if context.departure is not None:
-            context = await self.passwords.add_to(context)
-        await self.leave.drain(context)
-        await self.leave.acquire_lock(context)
-        await self.leave.leave_for_good(context)
-        await self.leave.remove_from_ha_rules(context)
-        await self._remove_from_inventory(context)
-        if self.fleet.store.read(lambda db: wipes.find(db, operation.id)) is not None:
-            await self.disk_wipe.run(context)
-
-    async def _remove_from_inventory(self, context: OperationContext) -> None:
-        try:
-            await context.report(Event.INVENTORY_REMOVED, await self.remove_from_inventory(context.host))
-        except InventoryFailed as exc:
-            await context.report(
-                Event.INVENTORY_REMAINS,
-                f"could not remove {context.operation.hostname} from the inventory. Remove it there: {exc}",
-                Level.WARNING,
-            )
-
-    def on_success(self, change: Change, operation: Operation) -> None:
-        assert operation.host_id is not None, "a host with an operation is not removed"
-        host = hosts.get(change.db, operation.host_id)
-        change.note(
-            NewActivity(
-                event=Event.HOST_REMOVED,
-                message=f"{host.hostname} ({host.mac}) was removed",
-                host_id=host.id,
-                operation_id=operation.id,
-            )
-        )
-        self.passwords.forget(operation.id)
-        hosts.remove(change.db, host.id)
 
 
 class DecommissionStarter:

@@ -9,6 +9,7 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import Fact, State
+from provd.operations.leftovers import unpin_if_restored
 from provd.store import hosts, operations
 from provd.store.host_changes import Change, Fleet
 
@@ -29,7 +30,9 @@ class ReadyMarker:
             if (busy := operations.busy(change.db, host)) is not None:
                 raise Conflict(busy)
             must_be_failed(host)
-            return change.fact(host_id, Fact.MARKED_READY, f"marked as ready by {by}; {evidence}")
+            host = change.fact(host_id, Fact.MARKED_READY, f"marked as ready by {by}; {evidence}")
+            unpin_if_restored(change.db, host_id)
+            return host
 
         return await self.fleet.change(write)
 

@@ -1,15 +1,16 @@
-"""Renews the cluster: rebuilds its members one at a time, each after its guests have moved to others.
+"""Renews the cluster: runs one kind of operation, by default a rebuild, on one member at a time.
 
 `ClusterRenewer.serve` asks `next_step` what to do, whenever something has changed.
 """
 
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from math import inf
-from typing import Annotated
+from typing import Annotated, Protocol
 
 import trio
 from attrs import field, frozen
 
+from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.renewal import (
@@ -25,11 +26,12 @@ from provd.domain.cluster.renewal import (
 )
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, ProvdError, StoreUnavailable
 from provd.domain.hosts import Host, HostId
-from provd.operations.rebuild import RebuildRequest, RebuildStarter, check_selection
+from provd.domain.operations import Kind, Operation
+from provd.operations.rebuild import check_selection
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport
 from provd.preflight.protection import Protection
-from provd.store import hosts
+from provd.store import hosts, leftovers
 from provd.store.cluster import renewals
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
@@ -38,6 +40,16 @@ CHECK_SECONDS = 10.0
 """Pause between two checks of an unsettled cluster."""
 SETTLE_SECONDS = 15 * 60.0
 """How long the cluster may need to settle before the renewal pauses."""
+
+
+class MemberStarter(Protocol):
+    """Starts a kind of operation for a renewal."""
+
+    async def check_member(
+        self, host_id: HostId, *, restart_guests: bool
+    ) -> tuple[PreflightReport, Facts]: ...
+
+    async def start_member(self, host_id: HostId, by: str, *, restart_guests: bool) -> Operation: ...
 
 
 @frozen(kw_only=True)
@@ -53,7 +65,8 @@ class RenewalRequest:
 @frozen(kw_only=True, eq=False)
 class ClusterRenewer:
     fleet: Fleet
-    rebuilds: RebuildStarter
+    starters: Mapping[Kind, MemberStarter]
+    passwords: ClusterPasswords
     protection: Protection
     survey: Callable[[], Awaitable[Survey]]
     _starting: trio.Lock = field(init=False, factory=trio.Lock)
@@ -63,22 +76,27 @@ class ClusterRenewer:
     def latest(self) -> Renewal | None:
         return self.fleet.store.read(renewals.latest)
 
-    async def check(self, request: RenewalRequest) -> list[tuple[PreflightReport, Facts]]:
+    async def check(
+        self, request: RenewalRequest, kind: Kind = Kind.REBUILD
+    ) -> list[tuple[PreflightReport, Facts]]:
         """Run the checks of each host in the order of their rebuilds, without starting anything.
 
         Raises `ClusterFailed`, `Conflict` and `Invalid`.
         """
-        if self.rebuilds.passwords.must_be_entered:
+        if self.passwords.must_be_entered:
             raise Conflict(
                 "provd needs stored credentials for the cluster to rebuild its members: set "
                 "credentials.cluster_ssh_key_file or credentials.cluster_password_file"
             )
-        rebuild = RebuildRequest(drain=True, restart_guests=request.restart_guests)
-        return [await self.rebuilds.check(host.id, rebuild) for host in await self._in_order(request)]
+        check = self.starters[kind].check_member
+        return [
+            await check(host.id, restart_guests=request.restart_guests)
+            for host in await self._in_order(request, kind)
+        ]
 
-    async def start(self, request: RenewalRequest, by: str) -> None:
+    async def start(self, request: RenewalRequest, by: str, kind: Kind = Kind.REBUILD) -> None:
         """Nothing starts if a host is blocked. Raises `BlockedByChecks`, and like `check`."""
-        checked = await self.check(request)
+        checked = await self.check(request, kind)
         for report, _ in checked:
             report.raise_if_blocked()
 
@@ -90,6 +108,7 @@ class ClusterRenewer:
                 restart_guests=request.restart_guests,
                 window=request.window,
                 at=change.at,
+                kind=kind,
             )
             names = ", ".join(report.hostname for report, _ in checked)
             _note(change, Event.CLUSTER_RENEWAL_STARTED, f"{by} renews the cluster: {names}")
@@ -184,9 +203,9 @@ class ClusterRenewer:
             renewal = self.latest
             if renewal is None or next_step(renewal, now().astimezone()) != Rebuild(turn):
                 return ""
-            request = RebuildRequest(drain=True, restart_guests=renewal.restart_guests)
+            start = self.starters[renewal.kind].start_member
             try:
-                await self.rebuilds.start(turn.host_id, request, renewal.started_by)
+                await start(turn.host_id, renewal.started_by, restart_guests=renewal.restart_guests)
                 return ""
             except StoreUnavailable:
                 raise
@@ -198,11 +217,18 @@ class ClusterRenewer:
     async def _finish(self) -> None:
         def write(change: Change) -> None:
             renewals.end(change.db, change.at)
-            _note(change, Event.CLUSTER_RENEWAL_DONE, "the renewal of the cluster is complete")
+            left = " ".join(
+                f"{host.hostname}: {one.message}"
+                for host in hosts.everyone(change.db)
+                for one in leftovers.of(change.db, host.id)
+            )
+            result = f"has ended with leftovers. {left}" if left else "is complete"
+            level = Level.WARNING if left else Level.INFO
+            _note(change, Event.CLUSTER_RENEWAL_DONE, f"the renewal of the cluster {result}", level)
 
         await self.fleet.change(write)
 
-    async def _in_order(self, request: RenewalRequest) -> Sequence[Host]:
+    async def _in_order(self, request: RenewalRequest, kind: Kind) -> Sequence[Host]:
         """The selected hosts. The one that runs provd comes last."""
         if request.hosts is not None:
             check_selection(request.hosts)
@@ -216,7 +242,7 @@ class ClusterRenewer:
                 raise Invalid(f"{others}: not in the cluster", "hosts")
         else:
             chosen = sorted(
-                (host for host in known if not self.protection.permanent(host)),
+                (host for host in known if kind is not Kind.REBUILD or not self.protection.permanent(host)),
                 key=lambda host: host.hostname,
             )
         if not chosen:

@@ -18,7 +18,7 @@ runs again. A workflow whose last steps may fail first saves that it is done, an
 (`operations.decide`).
 
 If the database may be out of date, operations are paused: their hosts boot from disk until an operator
-resumes or cancels each operation. A resumed workflow runs from the top, as after a restart.
+resumes or cancels each operation. A resumed workflow continues as after a restart.
 """
 
 import logging
@@ -35,20 +35,20 @@ from provd.domain.errors import Conflict, ProvdError, Reason, StoreUnavailable, 
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.lifecycle import ALL_STATES, SETTLED, Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, OperationOptions, Outcome
-from provd.store import hosts, operations
+from provd.store import hosts, operations, steps
 from provd.store.host_changes import Change, Fleet
 from provd.store.retry import until_available
 from provd.system.journal import log_context
 
 log = logging.getLogger("provd.operations")
 
-CLEAN_UP_SECONDS = 32.0
-"""How long a failed or cancelled operation may clean up on the host and in the cluster."""
+CLEAN_UP_SECONDS = 150.0
+"""How long a failed or cancelled operation may clean up in all. Each undo has its own limit."""
 
 ANSWER_SECONDS = 20.0
 """How long a cancel request waits for an unavailable database, before it reports that the result is not
 saved."""
-MOST_WAITS = 5
+MOST_WAITS = 9
 """How many times it waits that long while the database is available, because the clean-up can take long."""
 
 STOP_SECONDS = 5.0
@@ -67,8 +67,8 @@ class Workflow(Protocol):
     def on_start(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
         """Raises `Refused` if the operation is impossible: then it does not start."""
 
-    async def run(self, operation: Operation) -> None:
-        """All steps. Runs again from the top after a restart of the daemon."""
+    async def run(self, operation: Operation) -> Reason | None:
+        """Take the steps that are left. Returns what went wrong without failing the operation."""
 
     def on_resume(self, change: Change, host: Host) -> None:
         """Offer the installer again if the host was waiting for it before the pause."""
@@ -76,11 +76,7 @@ class Workflow(Protocol):
     def on_success(self, change: Change, operation: Operation) -> None:
         """Write the result."""
 
-
-class CleanUp(Protocol):
-    """What happens after an operation of any kind failed or was cancelled."""
-
-    async def run(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
+    async def undo(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
         """Undo what can be undone. Returns `reason`, with what remains. The caller sets the deadline."""
 
     def on_failure(self, change: Change, operation: Operation, host: Host, outcome: Outcome) -> None:
@@ -102,12 +98,9 @@ class _Running:
 
 
 class Operations:
-    def __init__(
-        self, fleet: Fleet, workflows: Mapping[Kind, Workflow], clean_up: CleanUp, nursery: trio.Nursery
-    ) -> None:
+    def __init__(self, fleet: Fleet, workflow: Workflow, nursery: trio.Nursery) -> None:
         self._fleet = fleet
-        self._workflows = workflows
-        self._clean_up = clean_up
+        self._workflow = workflow
         self._nursery = nursery
         self._live: dict[OperationId, _Running] = {}
 
@@ -122,7 +115,7 @@ class Operations:
             operation = operations.open_(
                 change.db, host, kind, started_by, change.at, test_minutes=chosen.test_minutes
             )
-            self._workflows[kind].on_start(change, host, operation, chosen)
+            self._workflow.on_start(change, host, operation, chosen)
             return operation
 
         operation = await self._fleet.change(begin)
@@ -172,7 +165,7 @@ class Operations:
         def write(change: Change) -> Operation:
             operation = operations.resume(change.db, operation_id)
             if operation.host_id is not None and not operation.cleaning_up:
-                self._workflows[operation.kind].on_resume(change, hosts.get(change.db, operation.host_id))
+                self._workflow.on_resume(change, hosts.get(change.db, operation.host_id))
             change.note(
                 NewActivity(
                     event=Event.OPERATION_RESUMED,
@@ -210,7 +203,7 @@ class Operations:
         live = self._live.get(operation_id)
         if live is None:
             over = self._fleet.store.read(lambda db: operations.get(db, operation_id))
-            raise Conflict(f"operation {operation_id} is over already: {over.outcome}")
+            raise Conflict(f"operation {operation_id} has already ended: {over.outcome}")
         live.verdict = (outcome, reason)
         live.scope.cancel(reason=str(reason))
         self._disarm(live)
@@ -275,22 +268,24 @@ class Operations:
             live.over.set()
 
     async def _work(self, live: _Running, name: str) -> tuple[Outcome, Reason]:
-        """Run the workflow; again from the top after each pause."""
-        workflow = self._workflows[live.operation.kind]
+        """Run the workflow, and again after each pause."""
         while True:
             while live.resumed is not None:
                 await live.resumed.wait()
             if outcome := live.operation.cleaning_up:  # provd was restarted meanwhile
                 return outcome, live.operation.reason
             with trio.CancelScope() as live.workflow_scope:
-                await until_available(name, partial(workflow.run, live.operation))
-                return Outcome.DONE, UNEXPLAINED
+                problem = await until_available(name, partial(self._workflow.run, live.operation))
+                return Outcome.DONE, problem or UNEXPLAINED
 
     async def _decide(self, operation: Operation, outcome: Outcome, reason: Reason) -> tuple[Outcome, Reason]:
         """Save the outcome before the clean-up, so that a restart cannot undo a cancellation."""
-        decided = await self._fleet.change(
-            lambda change: operations.decide(change.db, operation, outcome, reason)
-        )
+
+        def write(change: Change) -> Operation:
+            steps.end_current(change.db, operation.id, outcome, reason.cause, change.at)
+            return operations.decide(change.db, operation, outcome, reason)
+
+        decided = await self._fleet.change(write)
         if decided.cleaning_up is None:  # the workflow has decided that it is done
             return Outcome.DONE, evolve(reason, cause=f"{decided.reason.cause}: {reason.cause}")
         return decided.cleaning_up, decided.reason
@@ -298,7 +293,7 @@ class Operations:
     async def _cleaned_up(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
         with trio.move_on_after(CLEAN_UP_SECONDS):
             try:
-                return await self._clean_up.run(operation, outcome, reason)
+                return await self._workflow.undo(operation, outcome, reason)
             except* StoreUnavailable as group:
                 log.warning("not everything could be cleaned up: %s", leaves_of(group)[0])
         return reason
@@ -307,10 +302,10 @@ class Operations:
         def close(change: Change) -> None:
             host_id = operations.get(change.db, operation.id).host_id
             if outcome is Outcome.DONE:
-                self._workflows[operation.kind].on_success(change, operation)
+                self._workflow.on_success(change, operation)
             elif host_id is not None:
                 host = hosts.get(change.db, host_id)
-                self._clean_up.on_failure(change, operation, host, outcome)
+                self._workflow.on_failure(change, operation, host, outcome)
                 if host.state not in SETTLED:
                     change.fact(host_id, Fact.BROKEN_OFF, "failed: the host boots from its local disk")
             operations.close(change.db, operation.id, outcome, reason, change.at)
@@ -334,12 +329,10 @@ class Operations:
 
 
 @asynccontextmanager
-async def open_operations(
-    fleet: Fleet, workflows: Mapping[Kind, Workflow], clean_up: CleanUp
-) -> AsyncIterator[Operations]:
+async def open_operations(fleet: Fleet, workflow: Workflow) -> AsyncIterator[Operations]:
     """Run all operations in a nursery. Leaving it stops them without an outcome."""
     async with trio.open_nursery() as nursery:
-        runner = Operations(fleet, workflows, clean_up, nursery)
+        runner = Operations(fleet, workflow, nursery)
         yield runner
         with trio.move_on_after(STOP_SECONDS):
             await runner.wait_ended()

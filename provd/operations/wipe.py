@@ -11,7 +11,6 @@ import trio
 from attrs import evolve, frozen
 
 from provd.cluster.operation_context import OperationContext
-from provd.domain.activity import Event
 from provd.domain.errors import Conflict, DeadlinePassed, WipeFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import SETTLED, State
@@ -39,7 +38,7 @@ RESTARTED_FOR = timedelta(minutes=3)
 
 @frozen(kw_only=True, eq=False)
 class DiskWipe:
-    """The steps, for a wipe and at the end of a decommission."""
+    """The actions of the steps in `steps/erase.py`."""
 
     fleet: Fleet
     network_start: NetworkStart
@@ -55,17 +54,6 @@ class DiskWipe:
         wipes.put(change.db, operation.id, Wipe(disks=options.disks))
         rejoins.forget(change.db, host.id)
 
-    async def run(self, context: OperationContext) -> None:
-        """Raises `WipeFailed` if a disk was not erased."""
-        if self._wipe(context).offered_at is None:
-            await self.fleet.change(lambda change: self.offer(change, context.host, context.operation))
-        await self._boot(context)
-        await self._decide(context)
-        await self._erase(context)
-        if not self._wipe(context).in_state(DiskState.KEPT):
-            host = context.host
-            await self.fleet.change(lambda change: member_machines.after_erasing(change.db, host))
-
     def on_resume(self, change: Change, host: Host) -> None:
         operation = operations.active_on(change.db, host.id)
         wipe = wipes.find(change.db, operation.id) if operation is not None else None
@@ -79,9 +67,12 @@ class DiskWipe:
             change.db, operation.id, lambda wipe: evolve(wipe, offered_at=change.at, offered_until=until)
         )
 
-    async def _boot(self, context: OperationContext) -> None:
+    async def boot(self, context: OperationContext) -> None:
         """Wait until the machine has reported its disks."""
-        wipe, host = self._wipe(context), context.host
+        host = context.host
+        if self._wipe(context).offered_at is None:
+            await self.fleet.change(lambda change: self.offer(change, host, context.operation))
+        wipe = self._wipe(context)
         if wipe.machine is not None or wipe.offered_until is None:
             return
         with trio.move_on_after(max(0.0, (wipe.offered_until - now()).total_seconds())):
@@ -97,7 +88,7 @@ class DiskWipe:
             advice=[MILESTONES[State.PXE_READY].check, f"Then start it again, and {BY_HAND}."],
         )
 
-    async def _decide(self, context: OperationContext) -> None:
+    async def decide(self, context: OperationContext) -> None:
         """Wait until the machine was told to erase its disks, which can need a decision of the operator."""
         with trio.move_on_after(DECIDE_WITHIN.total_seconds()):
             await self.fleet.found(context.host.id, lambda db: wipes.get(db, context.operation.id).ordered_at)
@@ -105,7 +96,8 @@ class DiskWipe:
         within = duration(DECIDE_WITHIN.total_seconds())
         raise DeadlinePassed(f"Nobody selected the disks within {within}. No disk was changed.")
 
-    async def _erase(self, context: OperationContext) -> None:
+    async def erase(self, context: OperationContext) -> None:
+        """Raises `WipeFailed` if a disk was not erased."""
         began = now()
         while True:
             changed = self.fleet.change_signal.next()
@@ -114,7 +106,7 @@ class DiskWipe:
                 break
             silent_since = max(began, wipe.heard_at or began)
             last = self.network_start.trail.last_of(context.host.mac)
-            restarted = last is not None and last.at > silent_since
+            restarted = last is not None and last.at > (wipe.heard_at or began)
             left = silent_since + (RESTARTED_FOR if restarted else SILENT_FOR) - now()
             if left <= timedelta():
                 raise WipeFailed(
@@ -133,6 +125,9 @@ class DiskWipe:
                 evidence=list(unfinished(wipe)),
                 advice=["Try again, or destroy these disks. The certificate lists all of them."],
             )
+        if not self._wipe(context).in_state(DiskState.KEPT):
+            host = context.host
+            await self.fleet.change(lambda change: member_machines.after_erasing(change.db, host))
 
     def _wipe(self, context: OperationContext) -> Wipe:
         return self.fleet.store.read(lambda db: wipes.get(db, context.operation.id))
@@ -167,26 +162,3 @@ def unfinished(wipe: Wipe) -> list[str]:
         for disk in wipe.disks
         if disk.state not in (DiskState.ERASED, DiskState.KEPT, DiskState.UNDECIDED)
     ]
-
-
-@frozen(kw_only=True, eq=False)
-class WipeWorkflow:
-    fleet: Fleet
-    protection: Protection
-    disk_wipe: DiskWipe
-
-    def on_start(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
-        check_can_go(host, self.protection)
-        self.disk_wipe.prepare(change, host, operation, options)
-        self.disk_wipe.offer(change, host, operation)
-        context = OperationContext(fleet=self.fleet, operation=operation)
-        change.note(context.activity(Event.WIPE_STARTED, f"wipe started by {operation.started_by}"))
-
-    async def run(self, operation: Operation) -> None:
-        await self.disk_wipe.run(OperationContext(fleet=self.fleet, operation=operation))
-
-    def on_resume(self, change: Change, host: Host) -> None:
-        self.disk_wipe.on_resume(change, host)
-
-    def on_success(self, change: Change, operation: Operation) -> None:
-        """The certificate is complete already."""

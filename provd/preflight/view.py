@@ -35,10 +35,12 @@ class PreflightView(TypedDict):
     drain: bool
     can_drain: bool
     restart_guests: bool
+    steps: Sequence[str]
+    """What the operation would do, in order. Empty in a check of several hosts."""
     checks: Sequence[PreflightCheckView]
 
 
-def report_view(report: PreflightReport, facts: Facts) -> PreflightView:
+def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()) -> PreflightView:
     erases = [] if isinstance(facts.plan, str) else list(facts.plan.disks)
     selection = facts.disk_selection
     serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]
@@ -55,6 +57,7 @@ def report_view(report: PreflightReport, facts: Facts) -> PreflightView:
         "drain": facts.drain,
         "can_drain": facts.credentials.ssh_key and facts.member is not None,
         "restart_guests": facts.restart_guests,
+        "steps": steps,
         "checks": [preflight_check_view(check) for check in report.checks],
     }
 

@@ -1,33 +1,27 @@
 """Applies profiles over SSH, as root."""
 
 from collections.abc import Sequence
-from contextlib import suppress
 from functools import partial
 
 import trio
-from attrs import evolve, frozen
+from attrs import frozen
 
 from provd.cluster.operation_context import OperationContext
 from provd.cluster.ssh.host import HostSsh
 from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, Level
-from provd.domain.errors import ProfileFailed
+from provd.domain.errors import Incomplete, ProfileFailed
 from provd.domain.hosts import Host, IPAddress
 from provd.domain.installation.network import link_addresses
 from provd.domain.installation.products import Product
 from provd.domain.installation.profile import NO_PROFILE, Profile
-from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
 from provd.domain.text.wording import duration
-from provd.profile.network import check_network, read_management
-from provd.profile.old_system import Settings
+from provd.profile.network import read_management
 from provd.profile.scripts import Run
-from provd.profile.steps import NETWORK, Step, steps_of
+from provd.profile.steps import Step
 from provd.store import profile_steps
 from provd.store.host_changes import Change
-from provd.system.ssh import AuthRefused
-
-ANSWER_SECONDS = 300.0
 
 
 @frozen
@@ -45,52 +39,6 @@ class HostProfiles:
         base = server_type.profile if server_type is not None else NO_PROFILE
         return host.options.profile.over(base) if host.options.profile is not None else base
 
-    async def apply(
-        self, context: OperationContext, ssh: HostSsh, state: State, old: Settings | None = None
-    ) -> None:
-        """Take the steps for `state`: those before the join, or those after it."""
-        if state is State.FIRST_BOOT and context.host.state is not State.FIRST_BOOT:
-            return  # provd was restarted during the join
-        steps = tuple(steps_of(self.of(context.host), old))
-        now = [step for step in _not_taken(context, steps) if step.state is state]
-        if not now:
-            return
-
-        def plan(change: Change) -> None:
-            planned = [(step.title, step.state) for step in steps]
-            profile_steps.plan(change.db, context.operation.id, planned)
-            titles = ", ".join(step.title for step in now)
-            change.note(context.activity(Event.PROFILE_STARTED, f"applying the profile: {titles}"))
-
-        await context.fleet.change(plan)
-        with suppress(AuthRefused):  # provd was restarted after it had removed its key: all of this is done
-            with trio.move_on_after(ANSWER_SECONDS):
-                async with ssh.open():
-                    pass  # the time limit of the first step begins when the host answers
-            for step in now:
-                await _take(context, partial(ssh.run_command, context), step)
-
-    async def apply_again(
-        self, context: OperationContext, run: Run, old: Settings | None, *, keep_network: bool
-    ) -> None:
-        """Take all steps on a running member.
-
-        `keep_network`: only check the network, because the cluster depends on it.
-        """
-        profile = self.of(context.host)
-        steps = list(steps_of(profile, old))
-        if keep_network and profile.network is not None:
-            check = partial(check_network, interfaces=profile.network)
-            steps = [evolve(step, take=check) if step.title == NETWORK else step for step in steps]
-
-        def plan(change: Change) -> None:
-            planned = [(step.title, State.READY) for step in steps]
-            profile_steps.plan(change.db, context.operation.id, planned)
-
-        await context.fleet.change(plan)
-        for step in _not_taken(context, steps):
-            await _take(context, run, step)
-
     async def links(self, context: OperationContext, ssh: HostSsh) -> Sequence[IPAddress]:
         """The host's addresses for the second and further corosync links. The caller sets the deadline."""
         interfaces = self.of(context.host).network or ()
@@ -98,15 +46,30 @@ class HostProfiles:
             return context.host.options.links
         if not any(interface.corosync_link for interface in interfaces):
             return ()
-        with suppress(AuthRefused):  # the key was removed after the join
-            return link_addresses(interfaces, await read_management(partial(ssh.run_command, context)))
-        return ()
+        return link_addresses(interfaces, await read_management(partial(ssh.run_command, context)))
 
 
-def _not_taken(context: OperationContext, steps: Sequence[Step]) -> Sequence[Step]:
-    """Those that are left after a restart of provd."""
-    taken = {step.title for step in context.profile_steps if step.outcome is not None}
-    return [step for step in steps if step.title not in taken]
+async def take_steps(context: OperationContext, run: Run, steps: Sequence[Step]) -> str:
+    """Take those that are left. Raises `Incomplete` if any has failed."""
+    if not steps:
+        return "its profile has none"
+    titles, state = [step.title for step in steps], context.host.state
+
+    def plan(change: Change) -> None:
+        profile_steps.plan(change.db, context.operation.id, [(title, state) for title in titles])
+        change.note(context.activity(Event.PROFILE_STARTED, f"setting up: {', '.join(titles)}"))
+
+    await context.fleet.change(plan)
+    taken = {one.title for one in context.profile_steps if one.outcome is not None}
+    for step in steps:
+        if step.title not in taken:
+            await _take(context, run, step)
+    results = [one for one in context.profile_steps if one.title in titles]
+    failed = [one for one in results if one.outcome is Outcome.FAILED]
+    summary = "; ".join(f"{one.title}: {one.detail}" for one in failed or results)
+    if failed:
+        raise Incomplete(summary)
+    return summary
 
 
 async def _take(context: OperationContext, run: Run, step: Step) -> None:

@@ -7,46 +7,34 @@ import tarfile
 import zlib
 from base64 import b64decode
 from collections.abc import Mapping, Sequence
-from functools import partial
 
-import attrs
 import trio
 from attrs import frozen
 
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.operation_context import OperationContext
-from provd.cluster.ssh.host import HostSsh
 from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
-from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
-from provd.domain.hosts import Host, OperationId
-from provd.domain.lifecycle import State
-from provd.domain.operations import Outcome
+from provd.domain.cluster.snapshot import CephServices, Snapshot
+from provd.domain.errors import (
+    Incomplete,
+    ProfileFailed,
+    StoreError,
+    StoreUnavailable,
+)
+from provd.domain.hosts import Host
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
-from provd.profile import ceph
 from provd.profile.present import Present, read_present
 from provd.profile.scripts import Run, run_script
-from provd.store import operations, profile_steps, saved_settings
-from provd.store.cluster import safeguards
-from provd.store.host_changes import Change
-from provd.store.profile_steps import ProfileStep
+from provd.store.cluster import snapshots
 from provd.system.keys import Seal
-from provd.system.ssh import AuthRefused
 
-STOP_CEPH, START_CEPH = "stop Ceph", "Ceph"
-"""Steps of a rebuild."""
-SAVE_SECONDS = 120.0
-RESTART_SECONDS = 15.0
-"""Time limit for the Ceph services of a member that stays: a clean-up has little time."""
 LARGEST_ARCHIVE = 16 << 20
 LARGEST_FILE = 1 << 22
 MOST_FILES = 20_000
 PIECE = 1 << 19
 """Bytes in the output of one command."""
-
-CEPH_NEEDS_SETTINGS = "Without them, provd cannot bring its Ceph services back."
-FORCE_WITHOUT_SETTINGS = "To rebuild it without its settings and mounts, force the rebuild."
 
 _KERNEL = re.compile(r"(proxmox|pve)-(kernel|headers)-|linux-(image|headers)-")
 """Each release of Proxmox VE has its own."""
@@ -130,6 +118,11 @@ class Settings:
             volume_groups=lists.get("volume-groups", frozenset()),
         )
 
+    @property
+    def ceph(self) -> CephServices:
+        release, *daemons = self.read("provd/ceph").split() or [""]
+        return CephServices(release=release, daemons=tuple(daemons))
+
     def read(self, name: str) -> str:
         """The text of a file, like etc/fstab. Empty: it is not there."""
         with tarfile.open(fileobj=io.BytesIO(self.archive)) as tar:
@@ -182,178 +175,25 @@ class OldSystem:
     admin: ClusterAdmin
     seal: Seal
 
-    async def save(self, context: OperationContext) -> None:
-        """Save the settings of a cluster member while it still runs.
-
-        Raises `ProfileFailed` if that fails, unless the operator knew that they may be lost.
-        """
-        read = context.fleet.store.read
-        if read(lambda db: saved_settings.of(db, context.operation.id)) is not None:
-            return
-        try:
-            with trio.fail_after(SAVE_SECONDS):
-                async with self.admin.open_node(context.node) as session:
-                    settings = await read_settings(session.run)
-        except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
-            cause = (
-                f"the settings of the old system were not saved: {str(exc) or 'it did not answer in time'}"
-            )
-            if context.safeguards.saved_settings:
-                advice = CEPH_NEEDS_SETTINGS if context.safeguards.ceph else FORCE_WITHOUT_SETTINGS
-                raise ProfileFailed(cause, advice=["Repair that, and rebuild it again.", advice]) from exc
-            await context.report(Event.SETTINGS_NOT_SAVED, cause, Level.WARNING)
-            return
-        sealed = self.seal.seal(settings.archive, saved_settings.seal_context(context.operation.id))
-
-        def write(change: Change) -> None:
-            saved_settings.put(change.db, context.operation.id, sealed, change.at)
-            change.note(
-                context.activity(
-                    Event.SETTINGS_SAVED,
-                    f"saved {len(settings.files)} files with settings of the old system",
-                )
-            )
-
-        await context.fleet.change(write)
-
     async def present(self, host: Host) -> Present:
         """The settings of a running member. Raises `OutsideFailed`."""
         await self.admin.cluster(None)  # finds the member's address
         async with self.admin.open_node(host.hostname) as session:
             return await read_present(session.run, host.options)
 
-    async def settings(self, context: OperationContext) -> Settings | None:
-        """None: they were not saved."""
-        operation_id = context.fleet.store.read(lambda db: operations.rebuild_of(db, context.operation))
-        saved = context.fleet.store.read(lambda db: saved_settings.of(db, operation_id))
-        if saved is None:
-            return None
-        return await trio.to_thread.run_sync(Settings.parse, self.open(operation_id, saved))
-
-    async def stop_ceph(self, context: OperationContext) -> None:
-        """Let Ceph do without a member that is about to leave. Raises `ProfileFailed` and `SshFailed`."""
-        old = await self.settings(context)
-        has_services = old is not None and bool(old.read("provd/ceph"))
-        if not has_services and not context.safeguards.ceph:
-            return
-        if any(step.title == STOP_CEPH and step.outcome is not None for step in context.profile_steps):
-            return
-
-        def begin(change: Change) -> None:
-            profile_steps.plan(change.db, context.operation.id, [(STOP_CEPH, State.PXE_READY)])
-
-        await _after_other_ceph_nodes(context)
-        async with self.admin.open_node(context.node) as session:
-            osds = await ceph.until_safe(session.run, partial(context.report, Event.OPERATION_WAITS))
-            if osds and not has_services:
-                raise ProfileFailed(f"{context.node} has OSDs, but did not report its Ceph services")
-            await context.fleet.change(begin)  # from now on there is something to undo
-            await ceph.stop_ceph(session.run, osds)
-
-        def finish(change: Change) -> None:
-            profile_steps.finish(
-                change.db, context.operation.id, STOP_CEPH, Outcome.DONE, "its OSDs stay on their disks"
-            )
-            message = f"Ceph runs without {context.node} and does not move its data"
-            change.note(context.activity(Event.PROFILE_APPLIED, message))
-
-        await context.fleet.change(finish)
-
-    async def ceph_obstacle(self, context: OperationContext) -> str | None:
-        """Why Ceph no longer agrees. The member may have waited for quorum since `stop_ceph`."""
-        if not has_stopped_ceph(context.profile_steps):
+    async def settings(self, context: OperationContext, snapshot: Snapshot | None) -> Settings | None:
+        """The files of a snapshot. None: it has none. Raises `Incomplete` if the sealing key was lost."""
+        if snapshot is None or not snapshot.has_archive:
             return None
         try:
-            with trio.fail_after(SAVE_SECONDS):
-                async with self.admin.open_node(context.node) as session:
-                    await ceph.check_safe(session.run)
-        except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
-            return f"Ceph has not confirmed that it can do without {context.node}: {str(exc) or 'no answer'}"
-        return None
-
-    async def end_noout(self, context: OperationContext) -> None:
-        """Let Ceph copy the data of the host to others if its OSDs stay away. Raises `ClusterFailed`."""
-        if not has_stopped_ceph(context.profile_steps):
-            return
-        try:
-            await self.admin.run(ceph.end_noout_command(context.node))
-        except ClusterFailed as exc:
-            raise ClusterFailed(
-                f"run `ceph osd unset-group noout {context.node}` on a member: {exc}"
-            ) from exc
-        await context.report(
-            Event.CLUSTER_UNDO, f"Ceph replaces the data of {context.node} if its OSDs stay away"
-        )
-
-    async def restart_ceph(self, context: OperationContext) -> None:
-        """Undo `stop_ceph` on a member that stays. Raises `ProfileFailed` and `SshFailed`."""
-        if not context.must_leave or not has_stopped_ceph(context.profile_steps):
-            return
-        old = await self.settings(context)
-        daemons = old.read("provd/ceph").split()[1:] if old is not None else ()
-        if not daemons:
-            return
-        with trio.move_on_after(RESTART_SECONDS) as waiting:
-            async with self.admin.open_node(context.node) as session:
-                await ceph.create_daemons(session.run, daemons)
-        if waiting.cancelled_caught:
-            raise ProfileFailed(f"check the Ceph services of {context.node}: it did not answer in time")
-        await context.report(
-            Event.CLUSTER_UNDO, f"{context.node} has its Ceph services again: {', '.join(daemons)}"
-        )
-
-    async def compare(self, context: OperationContext, ssh: HostSsh, old: Settings | None) -> None:
-        """Report what the new system lacks after its profile was applied."""
-        saved = context.fleet.store.read(lambda db: saved_settings.of(db, context.operation.id))
-        if old is None or saved is None or saved.missing is not None:
-            return
-
-        try:
-            new = await read_settings(partial(ssh.run_command, context))
-            missing = Missing.between(old, new)
-        except AuthRefused:
-            return  # provd was restarted after it had removed its key
-        except ProfileFailed as exc:
-            await context.report(
-                Event.SETTINGS_MISSING, f"the new system could not be compared with the old one: {exc}"
-            )
-            return
-
-        def write(change: Change) -> None:
-            saved_settings.set_missing(change.db, context.operation.id, json.dumps(attrs.asdict(missing)))
-            counts = ", ".join(f"{len(found)} {kind}" for kind, found in missing.by_kind.items())
-            said = (
-                f"not on the new system: {counts}"
-                if counts
-                else "the new system has all settings of the old one"
-            )
-            change.note(context.activity(Event.SETTINGS_MISSING, said))
-
-        await context.fleet.change(write)
-
-    def open(self, operation_id: OperationId, saved: saved_settings.SavedSettings) -> bytes:
-        """The archive."""
-        return self.seal.open(saved.sealed_archive, saved_settings.seal_context(operation_id))
-
-
-async def _after_other_ceph_nodes(context: OperationContext) -> None:
-    """One node at a time: while their OSDs still run, Ceph would agree to stop each of two."""
-    reported: list[str] = []
-    while True:
-        changed = context.fleet.change_signal.next()
-        others = context.fleet.store.read(lambda db: safeguards.earlier_ceph_nodes(db, context.operation.id))
-        if not others:
-            return
-        if others != reported:
-            reported = others
-            await context.report(Event.OPERATION_WAITS, f"waiting until Ceph has {', '.join(others)} back")
-        await changed.wait()
-
-
-def has_stopped_ceph(steps: Sequence[ProfileStep]) -> bool:
-    """Whether the operation told Ceph to do without the node, and Ceph was not started on the new system."""
-    by_title = {step.title: step.outcome for step in steps}
-    return STOP_CEPH in by_title and by_title.get(START_CEPH) is not Outcome.DONE
+            archive = context.fleet.store.read(lambda db: snapshots.archive(db, snapshot.id, self.seal))
+        except StoreUnavailable:
+            raise
+        except StoreError as exc:
+            message = "the saved settings of the old system are encrypted with another sealing key"
+            await context.report(Event.SETTINGS_MISSING, message, Level.WARNING)
+            raise Incomplete(message) from exc
+        return await trio.to_thread.run_sync(Settings.parse, archive)
 
 
 async def read_settings(run: Run) -> Settings:

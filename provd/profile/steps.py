@@ -1,20 +1,20 @@
 """The steps that set up a host as its profile describes, in their order."""
 
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
 
 from attrs import frozen
 
+from provd.domain.cluster.snapshot import CephServices
+from provd.domain.installation.network import Interface
 from provd.domain.installation.profile import Profile, Repositories
 from provd.domain.lifecycle import State
 from provd.profile import scripts
 from provd.profile.ceph import start_ceph
 from provd.profile.data_disks import import_data_disks
 from provd.profile.network import set_up_network
-from provd.profile.old_system import START_CEPH, Settings
+from provd.profile.old_system import Settings
 from provd.profile.scripts import Run, run_script
-
-NETWORK = "network"
 
 
 @frozen(kw_only=True)
@@ -30,26 +30,41 @@ class Step:
     """The state of the host when provd takes the step. Before the join, a restart harms nobody."""
 
 
-def steps_of(profile: Profile, old: Settings | None = None) -> Iterator[Step]:
-    """`old`: the settings of the erased system, if they were saved."""
+def network_step(interfaces: Sequence[Interface]) -> Step:
+    return Step(
+        title="network",
+        take=partial(set_up_network, interfaces=interfaces),
+        advice="The host keeps the network of the installer. The new file is "
+        "/etc/network/interfaces.provd-rejected on the host",
+        seconds=300,
+    )
 
-    def script(text: str, *values: str) -> Callable[[Run], Awaitable[str]]:
-        return lambda run: run_script(run, text, *values)
 
-    if profile.network is not None:
-        yield Step(
-            title=NETWORK,
-            take=partial(set_up_network, interfaces=profile.network),
-            advice="The host keeps the network of the installer. The new file is "
-            "/etc/network/interfaces.provd-rejected on the host",
-            seconds=300,
-        )
-    yield Step(
+def data_disks_step(old: Settings | None) -> Step:
+    return Step(
         title="data disks",
         take=partial(import_data_disks, old=old),
         advice="The data is untouched. Check `zpool import` and /etc/fstab on the host",
         seconds=600,
     )
+
+
+def ceph_step(profile: Profile, old: CephServices) -> Step:
+    return Step(
+        title="Ceph",
+        take=start_ceph(old.release, old.daemons, profile.repositories or Repositories.NO_SUBSCRIPTION),
+        advice="The data of its OSDs is untouched. Continue as in deploy/docs/profile.md#ceph",
+        seconds=1200,
+        state=State.JOINING,
+    )
+
+
+def steps_of(profile: Profile) -> Iterator[Step]:
+    """All except the three above, which an operation takes separately."""
+
+    def script(text: str, *values: str) -> Callable[[Run], Awaitable[str]]:
+        return lambda run: run_script(run, text, *values)
+
     if profile.dns:
         yield Step(
             title="DNS servers",
@@ -98,15 +113,6 @@ def steps_of(profile: Profile, old: Settings | None = None) -> Iterator[Step]:
             title="SSH keys",
             take=script(scripts.SSH_KEYS, *profile.ssh_keys),
             advice="Check the files in /root/.ssh on the host",
-        )
-    release, *daemons = (old.read("provd/ceph") if old is not None else "").split() or [""]
-    if release:
-        yield Step(
-            title=START_CEPH,
-            take=start_ceph(release, daemons, profile.repositories or Repositories.NO_SUBSCRIPTION),
-            advice="The data of its OSDs is untouched. Continue as in deploy/docs/profile.md#ceph",
-            seconds=1200,
-            state=State.JOINING,
         )
     for storage in profile.storage or ():
         source = storage.pool or storage.path or storage.vgname or ""

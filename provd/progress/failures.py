@@ -1,17 +1,16 @@
 """Why an operation failed or was cancelled, what proves it, and what to do."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from attrs import frozen
 
 from provd.domain.activity import Activity, Event
 from provd.domain.lifecycle import State
-from provd.domain.machines.wipe import Wipe
-from provd.domain.operations import Operation, Outcome
-from provd.progress.cancel_preview import erased_data
-from provd.progress.timeline import MILESTONES, UNCHANGED
+from provd.domain.machines.wipe import DiskState, Wipe
+from provd.domain.operations import TRAITS, Operation, Outcome
+from provd.progress.timeline import MILESTONES
 
-RETRY = "“Retry from join” on the host's page joins again without a reinstallation."
+RETRY = "“Retry from join” on the host's page continues without a reinstallation."
 
 
 @frozen(kw_only=True)
@@ -37,7 +36,7 @@ def explain(
     if operation.outcome not in (Outcome.FAILED, Outcome.CANCELLED):
         return None
     milestone = MILESTONES.get(ended_in) if ended_in is not None else None
-    unchanged = milestone.left if milestone is not None else (UNCHANGED[operation.kind],)
+    unchanged = milestone.left if milestone is not None else (TRAITS[operation.kind].stopped,)
     left = [sentence.format(host=operation.hostname) for sentence in unchanged]
     if installer_failed and ended_in is State.INSTALLING and operation.outcome is Outcome.FAILED:
         left = []  # The reason says what the log shows about the disks.
@@ -51,3 +50,14 @@ def explain(
         lines=lines,
         advice=[*operation.reason.advice, *left],
     )
+
+
+def erased_data(wipe: Wipe) -> Iterator[str]:
+    """What is lost already."""
+    for states, sentence in (
+        ((DiskState.ERASED,), "Erased already: {disks}."),
+        ((DiskState.ERASING, DiskState.VERIFYING), "Partly erased, so its data is lost: {disks}."),
+        ((DiskState.WAITING,), "Not erased yet: {disks}."),
+    ):
+        if disks := wipe.described(*states):
+            yield sentence.format(disks=disks)

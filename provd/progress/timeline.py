@@ -1,10 +1,9 @@
 """The timeline of an operation: every milestone, what comes next, and what to do when it does not come.
 
-Three tables, one for each kind of milestone:
+Two tables, one for each kind of milestone:
 
 - `MILESTONES`: the states that an operation leads a host through,
-- `CONTACTS`: the steps of a network boot, as provd hears them,
-- `DEPARTURE`: the stages in which a member leaves its cluster.
+- `CONTACTS`: the steps of a network boot, as provd hears them.
 
 Deadlines, delays, failures, the steps on an operation's page and the preview of a cancellation read them.
 """
@@ -16,7 +15,6 @@ from attrs import frozen
 from provd.domain.hosts import Discovery
 from provd.domain.lifecycle import State
 from provd.domain.machines.machine_contacts import Hop
-from provd.domain.operations import Kind, Stage
 
 # --- states ---------------------------------------------------------------------------------------
 
@@ -34,15 +32,9 @@ class Milestone:
     """What to check when that does not come."""
     left: tuple[str, ...]
     """How the host is left if the operation fails or is cancelled here."""
-    undone: tuple[str, ...]
-    """What a cancellation undoes."""
 
 
 NO_DISK = "No disk was touched."
-TOKENS = "The tokens in the answer file stop working."
-KEY_HERE = "provd deletes its temporary SSH key."
-KEY_THERE = "provd deletes its temporary SSH key, and removes it from {host} if the host answers."
-KEY_STAYS = "provd deletes its temporary SSH key. The copy on {host} expires within a day."
 
 MILESTONES: Mapping[State, Milestone] = {
     State.PXE_READY: Milestone(
@@ -51,7 +43,6 @@ MILESTONES: Mapping[State, Milestone] = {
         expected="the machine to boot from the network and fetch its boot script",
         check="Check that the machine is on, connected to this LAN, and boots from the network first.",
         left=(NO_DISK,),
-        undone=(KEY_HERE,),
     ),
     State.PXE_BOOTED: Milestone(
         title="Start the installer",
@@ -63,7 +54,6 @@ MILESTONES: Mapping[State, Milestone] = {
             NO_DISK,
             "An installer that is starting gets no answer file and stops. Restart the machine then.",
         ),
-        undone=(KEY_HERE,),
     ),
     State.INSTALLING: Milestone(
         title="Install the system",
@@ -75,7 +65,6 @@ MILESTONES: Mapping[State, Milestone] = {
             "The disk of {host} may be half written, and the installer may still be running. Check its "
             "screen before you rebuild it.",
         ),
-        undone=(TOKENS, KEY_HERE),
     ),
     State.INSTALLED: Milestone(
         title="Restart into the new system",
@@ -84,7 +73,6 @@ MILESTONES: Mapping[State, Milestone] = {
         check="Check that the machine boots from that disk and can reach provd. On the host: "
         "`journalctl -u proxmox-first-boot`.",
         left=("The new system is on the disk of {host}, but has not contacted provd.",),
-        undone=(TOKENS, KEY_STAYS),
     ),
     State.FIRST_BOOT: Milestone(
         title="First boot",
@@ -92,7 +80,6 @@ MILESTONES: Mapping[State, Milestone] = {
         expected="provd to log in over SSH and start the join",
         check="Check that provd can reach the host's SSH port.",
         left=("The new system of {host} is running. It is not a member of the cluster.",),
-        undone=(KEY_THERE,),
     ),
     State.JOINING: Milestone(
         title="Join the cluster",
@@ -101,21 +88,8 @@ MILESTONES: Mapping[State, Milestone] = {
         check="Check `pvecm status` and `journalctl -u corosync` on the host, and that the nodes reach each "
         "other on UDP 5405 to 5412. Another change to the cluster during the join also causes this.",
         left=("The new system of {host} is running.",),
-        undone=(
-            "provd removes {host} from the cluster again. If that is impossible, the log has the commands.",
-            KEY_THERE,
-        ),
     ),
 }
-
-UNCHANGED: Mapping[Kind, str] = {
-    Kind.REBUILD: "Nothing on {host} was changed.",
-    Kind.REJOIN: "Nothing on {host} was changed.",
-    Kind.DECOMMISSION: "{host} stays registered.",
-    Kind.PROFILE: "{host} works as before. Settings that were already applied stay.",
-    Kind.WIPE: "{host} stays registered.",
-}
-"""How the host is left by an operation that ends before it changed the host's state."""
 
 # --- the network boot -----------------------------------------------------------------------------
 
@@ -263,29 +237,3 @@ def expected_after(hop: Hop, setting: Setting) -> ExpectedContact | None:
     if hop is Hop.SCRIPT and not setting.own_images:
         return SCRIPT_WITH_FOREIGN_IMAGES
     return CONTACTS.get(hop)
-
-
-# --- leaving the cluster --------------------------------------------------------------------------
-
-
-@frozen(kw_only=True)
-class DepartureStage:
-    """`{node}` is the member's name in its cluster."""
-
-    title: str
-    """What happens in this stage."""
-    undone: str
-    """How a cancellation leaves the member."""
-
-
-DEPARTURE: Mapping[Stage, DepartureStage] = {
-    Stage.ASKED: DepartureStage(
-        title="Wait to leave the cluster", undone="{node} stays a member of the cluster."
-    ),
-    Stage.RELEASED: DepartureStage(
-        title="Leave the cluster", undone="{node} may have left the cluster already: see the log."
-    ),
-    Stage.LEFT: DepartureStage(
-        title="Remove from the inventory", undone="{node} has left the cluster and stays removed."
-    ),
-}

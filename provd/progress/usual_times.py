@@ -9,7 +9,7 @@ from attrs import frozen
 
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
-from provd.domain.operations import STATES, Kind, Operation
+from provd.domain.operations import TRAITS, Kind, Operation
 from provd.store import activity, operations
 from provd.store.activity import StateChange
 from provd.store.database import Store
@@ -76,14 +76,14 @@ class UsualTimes:
 
     def rebuild_seconds(self, host: Host) -> float | None:
         """For a whole rebuild. None without earlier ones."""
-        known = self._usual(host.server_type, Kind.REBUILD, STATES[Kind.REBUILD][0])
+        known = self._usual(host.server_type, Kind.REBUILD, TRAITS[Kind.REBUILD].states[0])
         return known.total_seconds if known is not None else None
 
     def _usual(self, server_type: str, kind: Kind, state: State) -> Usual | None:
         self._refresh()
         key = (server_type, kind, state)
         if key not in self._known:
-            states = STATES[kind][:-1]
+            states = TRAITS[kind].states[:-1]
             self._known[key] = usual(self._by_type.get(server_type, {}), states, state) or usual(
                 self._of_all, states, state
             )

@@ -147,15 +147,6 @@ def active(db: Db) -> list[Operation]:
     return [_operation(row) for row in db.execute(f"{_OPERATION} WHERE outcome IS NULL ORDER BY +id")]
 
 
-def rebuild_of(db: Db, operation: Operation) -> OperationId:
-    """The rebuild that installed the host's system: itself, or the one that a rejoin continues."""
-    row = db.execute(
-        "SELECT max(id) AS id FROM operations WHERE host_id = ? AND kind = ? AND id <= ?",
-        (operation.host_id, Kind.REBUILD, operation.id),
-    ).fetchone()
-    return OperationId(row["id"] or operation.id)
-
-
 def latest(db: Db, limit: int, *, host_id: HostId | None = None) -> list[Operation]:
     """The latest operations, newest first; optionally of one host."""
     if host_id is None:

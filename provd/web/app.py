@@ -25,7 +25,7 @@ from provd.web.http.endpoints import Header, Media, endpoint
 from provd.web.json_views import activity_view
 from provd.web.machines import boot, boot_files
 from provd.web.operations import api as operations_api
-from provd.web.operations import operation, system_disks, wipe
+from provd.web.operations import leftovers, operation, system_disks, wipe
 from provd.web.rendering import Pages
 from provd.web.service import (
     access,
@@ -106,7 +106,7 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(cluster.blueprint(parts, pages))
     app.register_blueprint(renewal.blueprint(parts))
     app.register_blueprint(security.blueprint(parts.config, pages))
-    for page in (answer_preview, declared_hosts, readiness, status, system_disks, wipe):
+    for page in (answer_preview, declared_hosts, leftovers, readiness, status, system_disks, wipe):
         app.register_blueprint(page.blueprint(parts))
     for page in (all_hosts, host, operation):
         app.register_blueprint(page.blueprint(parts, pages))

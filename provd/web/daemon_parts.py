@@ -36,6 +36,7 @@ from provd.operations.rebuild import RebuildStarter
 from provd.operations.registration import HostRegistry
 from provd.operations.renew_cluster import ClusterRenewer
 from provd.operations.runner import Operations
+from provd.operations.sequence import Sequencer
 from provd.operations.start_wipe import WipeStarter
 from provd.preflight.protection import Protection
 from provd.profile.old_system import OldSystem
@@ -60,6 +61,7 @@ class Parts:
     usual_times: UsualTimes
     membership_lock: MembershipLock
     operations: Operations
+    sequencer: Sequencer
     rebuild_starter: RebuildStarter
     ready_marker: ReadyMarker
     cluster_creator: ClusterCreator

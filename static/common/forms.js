@@ -32,7 +32,7 @@ export function selected(fields, prefix) {
 
 const actions = new Map();
 
-// When the form with this id is submitted, runs `action` with its fields, and shows the problem if there is one.
+// When the form with this id is submitted, runs `action` with its fields and the button, and shows any problem.
 export function wireForm(id, action) {
   actions.set(id, action);
 }
@@ -47,7 +47,7 @@ document.addEventListener("submit", async (event) => {
   setBusy(form, true);
   const fields = Object.fromEntries(new FormData(form));
   try {
-    await action(fields);
+    await action(fields, event.submitter);
   } catch (problem) {
     if (!(problem instanceof Problem)) console.error(problem);
     refuse(form, problem);

@@ -4,6 +4,7 @@ import { call, fragment, get, post } from "../common/api.js";
 import { attempt, say } from "../common/attempt.js";
 import { wireForm } from "../common/forms.js";
 import { follow } from "../events/live.js";
+import { wireLeftovers } from "../operations/leftovers.js";
 import { wireRebuild } from "./rebuild.js";
 import { wireWipe } from "./wipe.js";
 import { merge, refresh } from "../events/refresh.js";
@@ -129,6 +130,8 @@ main.addEventListener("click", async ({ target }) => {
   await refresh();
   byId("open-boot-once").focus();
 });
+
+wireLeftovers();
 
 wireForm("profile-form", async () => {
   const operation = await post(`/api/hosts/${id}/apply-profile`, {});

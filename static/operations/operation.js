@@ -2,6 +2,7 @@
 
 import { post } from "../common/api.js";
 import { selected, wireForm } from "../common/forms.js";
+import { wireLeftovers } from "./leftovers.js";
 import { announcement } from "./lines.js";
 import { follow } from "../events/live.js";
 import { Log } from "./log.js";
@@ -52,6 +53,7 @@ document.addEventListener("visibilitychange", () => {
 
 // --- actions ---
 
+wireLeftovers();
 wireForm("cancel-form", async () => {
   await post(`/api/operations/${id}/cancel`, {});
   byId("cancel-dialog")?.close();

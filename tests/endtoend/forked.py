@@ -9,7 +9,7 @@ import os
 import signal
 import sys
 import warnings
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from multiprocessing import get_context
 from multiprocessing.context import ForkServerProcess
 from pathlib import Path
@@ -62,14 +62,19 @@ def start_provd(
     out: Path,
     err: Path,
     environ: Mapping[str, str] = os.environ,
+    before: Callable[[], None] | None = None,
 ) -> ForkedProcess:
-    """Start `provd ARGUMENTS`; what it prints is appended to the files."""
-    process = _context.Process(target=_run, args=(list(arguments), out, err, dict(environ)), daemon=True)
+    """Start `provd ARGUMENTS`; what it prints is appended to the files. `before` runs in its process."""
+    process = _context.Process(
+        target=_run, args=(list(arguments), out, err, dict(environ), before), daemon=True
+    )
     process.start()
     return ForkedProcess(process)
 
 
-def _run(arguments: list[str], out: Path, err: Path, environ: dict[str, str]) -> None:
+def _run(
+    arguments: list[str], out: Path, err: Path, environ: dict[str, str], before: Callable[[], None] | None
+) -> None:
     from provd.cli.main import main
 
     gc.freeze()  # The imported modules stay.
@@ -83,4 +88,6 @@ def _run(arguments: list[str], out: Path, err: Path, environ: dict[str, str]) ->
     os.environ.update(environ)
     sys.argv = ["provd", *arguments]
     warnings.simplefilter("error")
+    if before is not None:
+        before()
     sys.exit(main(arguments))

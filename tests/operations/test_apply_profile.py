@@ -3,18 +3,16 @@
 from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager
 from pathlib import Path
-from typing import Any
 
 import pytest
-from attrs import define
+from attrs import define, evolve
 
 from provd.config.provisioning import load_config
 from provd.domain.cluster.cluster import Cluster, HaService, Node
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
-from provd.operations import apply_profile
-from provd.operations.apply_profile import ApplyProfile
+from provd.operations.steps import set_up
 from provd.store import operations
 from provd.system.ssh import Completed
 from provd.wiring import open_parts
@@ -45,31 +43,21 @@ class Member:
             raise SshFailed("no route to host")
         yield self
 
-    async def run(self, command: str) -> Completed:
+    async def run(self, command: str, stdin: bytes = b"") -> Completed:
         return Completed(0, "", "")
 
 
 async def apply(directory: Path, member: Member) -> bool:
-    """Whether the network was left alone."""
-    kept = []
-
-    class Profiles:
-        async def apply_again(self, *_: object, keep_network: bool) -> None:
-            kept.append(keep_network)
-
-    class OldSystem:
-        async def settings(self, context: object) -> None:
-            return None
-
-    fakes: dict[str, Any] = {"admin": member, "profiles": Profiles(), "old_system": OldSystem()}
+    """Whether the network is left alone."""
     config = load_config(config_in(directory), {"STATE_DIRECTORY": str(directory / "state")})
     async with open_parts(config, {}) as parts:
         host = await host_in(parts, State.READY)
         operation = await parts.fleet.change(
             lambda change: operations.open_(change.db, host, Kind.PROFILE, "a test", change.at)
         )
-        await ApplyProfile(access=parts.cluster_access, fleet=parts.fleet, **fakes).run(operation)
-    return kept == [True]
+        context = evolve(parts.sequencer.services, admin=member).context(operation)
+        await set_up.LOG_IN.do(context)
+        return await set_up.cluster_needs_network(context)
 
 
 @pytest.mark.parametrize(
@@ -89,6 +77,6 @@ async def test_a_network_cannot_cost_the_quorum(tmp_path: Path, member: Member, 
 
 async def test_fails_if_the_member_does_not_answer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Before the first step, each of which has its own time limit."""
-    monkeypatch.setattr(apply_profile, "ANSWER_SECONDS", 0.01)
+    monkeypatch.setattr(set_up, "ANSWER_SECONDS", 0.01)
     with pytest.RaisesGroup(DeadlinePassed, flatten_subgroups=True):
         await apply(tmp_path, Member(answers=False))

@@ -15,8 +15,8 @@ from provd.domain.errors import Conflict, MachineRefused
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import BOOTS, REBUILD_STATES, Boots, Fact, State
 from provd.domain.operations import Kind, Operation, Outcome
-from provd.operations.rebuild import Rebuild
 from provd.operations.registration import HostDefinition
+from provd.operations.sequence import Sequencer
 from provd.store import hosts, operations, run_marker
 from provd.store.host_changes import Change
 from provd.store.run_marker import RunMarker
@@ -198,7 +198,7 @@ async def test_a_clock_jump_pauses_a_running_rebuild(
     async def run(*_: object) -> None:
         await trio.sleep_forever()
 
-    monkeypatch.setattr(Rebuild, "run", run)  # there is no machine
+    monkeypatch.setattr(Sequencer, "run", run)  # there is no machine
     config = example_config(tmp_path, server_types=SERVER_TYPES)
     async with open_parts(config, {}) as parts:
         operation = await start_rebuild(parts)

@@ -27,7 +27,7 @@ from timeouts import TIMEOUT
 NOW = datetime(2026, 11, 22, tzinfo=UTC)
 
 
-@define(eq=False)
+@define(eq=False, slots=False)
 class ScriptedWorkflow:
     """A workflow with the steps of the test."""
 
@@ -74,7 +74,8 @@ class World:
     clean_up: CleanUp = field(factory=CleanUp)
 
     def operations(self, workflow: ScriptedWorkflow) -> AbstractAsyncContextManager[Operations]:
-        return open_operations(self.fleet, {Kind.REBUILD: workflow}, self.clean_up)
+        workflow.undo, workflow.on_failure = self.clean_up.run, self.clean_up.on_failure
+        return open_operations(self.fleet, workflow)
 
     def state(self) -> State:
         return self.fleet.host(self.host.id).state
@@ -160,7 +161,7 @@ async def test_cancel_waits_for_the_end(tmp_path: Path) -> None:
             assert (result.outcome, result.detail) == (Outcome.CANCELLED, "cancelled by somebody")
             assert (world.state(), world.locks(), world.clean_up.runs) == (State.FAILED, 0, 1)
             await runner.start(world.host.id, Kind.REBUILD, "a test")
-            with pytest.raises(Conflict, match="over already: cancelled"):
+            with pytest.raises(Conflict, match="already ended: cancelled"):
                 await runner.cancel(operation.id, "somebody")
 
 

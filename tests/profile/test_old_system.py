@@ -4,28 +4,14 @@ import io
 import shutil
 import subprocess
 import tarfile
-from collections.abc import AsyncIterator
-from contextlib import asynccontextmanager
 from pathlib import Path
 
 import pytest
-import trio
 
 from archives import archive_of
 from fake_root import FakeRoot
-from provd.cluster.changes import ClusterAdmin
-from provd.cluster.operation_context import OperationContext
 from provd.domain.errors import ProfileFailed
-from provd.domain.hosts import HostOptions, Mac
-from provd.domain.operations import Kind, Operation
-from provd.profile import old_system
-from provd.profile.old_system import LARGEST_FILE, Missing, OldSystem, Settings, read_settings
-from provd.store import activity, hosts, operations
-from provd.store.change_signal import ChangeSignal
-from provd.store.database import open_store
-from provd.store.host_changes import Change, Fleet
-from provd.system.keys import Seal
-from provd.system.ssh import Session
+from provd.profile.old_system import LARGEST_FILE, Missing, Settings, read_settings
 
 CONTROL = "Package: nut\nVersion: 1\nArchitecture: all\nMaintainer: A <a@example.org>\nDescription: demo\n"
 
@@ -119,31 +105,3 @@ async def test_a_node_of_ceph_has_its_services(host: FakeRoot) -> None:
 def test_rejects_what_is_no_archive(content: bytes) -> None:
     with pytest.raises(ProfileFailed):
         Settings.parse(content)
-
-
-class HangingAdmin(ClusterAdmin):
-    """Its members accept connections, but never answer."""
-
-    def __init__(self) -> None:
-        """It needs no connection to a cluster."""
-
-    @asynccontextmanager
-    async def open_node(self, name: str) -> AsyncIterator[Session]:
-        await trio.sleep_forever()
-        yield
-
-
-async def test_reports_a_system_that_does_not_answer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The rebuild continues without its settings."""
-    monkeypatch.setattr(old_system, "SAVE_SECONDS", 0)
-
-    def begin(change: Change) -> Operation:
-        host = hosts.register(change.db, "pve3", Mac("02:00:00:00:00:01"), "nuc", HostOptions(), change.at)
-        return operations.open_(change.db, host, Kind.REBUILD, "a test", change.at)
-
-    with open_store(tmp_path / "provd.db") as store:
-        fleet = Fleet(store, ChangeSignal())
-        context = OperationContext(fleet=fleet, operation=await fleet.change(begin))
-        await OldSystem(HangingAdmin(), Seal(bytes(32))).save(context)
-        [line] = store.read(lambda db: activity.latest(db, 1))
-    assert line.message == "the settings of the old system were not saved: it did not answer in time"

@@ -7,9 +7,9 @@ import pytest
 from provd.domain.errors import DeadlinePassed, Reason
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import State
-from provd.domain.operations import Kind, Operation, Outcome
+from provd.domain.operations import TRAITS, Kind, Operation, Outcome
 from provd.progress.failures import Failure, explain
-from provd.progress.timeline import MILESTONES, UNCHANGED
+from provd.progress.timeline import MILESTONES
 
 START = datetime(2026, 3, 1, 12, tzinfo=UTC)
 
@@ -49,7 +49,7 @@ def test_the_advice_has_the_state_of_the_host(state: State) -> None:
 def test_an_operation_that_changed_nothing_says_so(kind: Kind) -> None:
     """It ended before it changed its host's state."""
     failure = explained(an_operation(Reason("no luck"), kind=kind))
-    assert failure.advice == [UNCHANGED[kind].format(host="pve1")]
+    assert failure.advice == [TRAITS[kind].stopped.format(host="pve1")]
 
 
 def test_a_cause_is_never_empty() -> None:

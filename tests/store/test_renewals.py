@@ -2,48 +2,52 @@
 
 import pytest
 
-from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.renewal import Finish, Pause, Rebuild, next_step
 from provd.domain.errors import Reason
 from provd.domain.hosts import HostOptions, Mac
-from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
-from provd.store import activity, hosts, operations, profile_steps
+from provd.domain.steps import StepRow
+from provd.store import hosts, leftovers, operations, steps
 from provd.store.cluster import renewals
 from provd.store.database import now
 
 
-def renew_first(db, *, members=2, network=Outcome.DONE, event=Event.JOIN_VERIFIED, cause=""):
+def renew_first(db, *, members=2, network=Outcome.DONE, kind=Kind.REBUILD):
     known = [
         hosts.register(db, f"pve{n}", Mac(f"02:00:00:00:00:0{n}"), "nuc", HostOptions(), now())
         for n in range(1, members + 1)
     ]
     renewals.start(
-        db, [one.id for one in known], started_by="a test", restart_guests=False, window=None, at=now()
+        db,
+        [one.id for one in known],
+        started_by="a test",
+        restart_guests=False,
+        window=None,
+        at=now(),
+        kind=kind,
     )
-    operation = operations.open_(db, known[0], Kind.REBUILD, "a test", now())
-    profile_steps.plan(db, operation.id, [("network", State.FIRST_BOOT)])
-    profile_steps.finish(db, operation.id, "network", network, "")
-    activity.append(db, NewActivity(event=event, message="text", operation_id=operation.id), now())
-    operations.close(db, operation.id, Outcome.DONE, Reason(cause), now())
+    operation = operations.open_(db, known[0], kind, "a test", now())
+    steps.put(db, operation.id, [StepRow(name="network", title="network", phase="", outcome=network)])
+    if network is not Outcome.DONE:
+        leftovers.put_failure(db, known[0].id, "network", "It failed.")
+    operations.close(db, operation.id, Outcome.DONE, Reason(), now())
 
 
 def step(db):
     return next_step(renewals.latest(db), now())
 
 
-@pytest.mark.parametrize(
-    ("failure", "title"),
-    [
-        ({"network": Outcome.FAILED}, "network"),
-        ({"event": Event.GUEST_STAYS}, "return of the guests"),
-        ({"event": Event.MAINTENANCE_REMAINS}, "end of HA maintenance"),
-        ({"cause": "cancelled"}, "return of the guests"),
-    ],
-)
-def test_pauses_and_resumes_with_the_next_member(db, failure, title):
-    renew_first(db, **failure)
-    assert f"pve1 was rebuilt, but these steps failed: {title}." in step(db).reason
+def test_continues_after_a_repair(db):
+    renew_first(db, network=Outcome.FAILED)
+    leftovers.resolve(db, 1, "network")
+    assert step(db).turn.hostname == "pve2"
+
+
+@pytest.mark.parametrize("kind", [Kind.REBUILD, Kind.PROFILE])
+@pytest.mark.parametrize("outcome", [Outcome.FAILED, Outcome.CANCELLED, None])
+def test_pauses_and_resumes_with_the_next_member(db, kind, outcome):
+    renew_first(db, network=outcome, kind=kind)
+    assert "pve1 is done, but these steps failed: network." in step(db).reason
     renewals.pause(db, step(db).reason)
     renewals.resume(db)
     assert step(db).turn.hostname == "pve2"

@@ -64,7 +64,7 @@ class ClusterJoin:
 
         async def reason_to_wait(changing: frozenset[str]) -> str | None:
             cluster = await self._admin.cluster(context.password, avoid=context.operation.hostname)
-            return obstacle(cluster, context.operation.hostname, changing, votes=_votes(context))
+            return obstacle(cluster, context.operation.hostname, changing, votes=context.membership.votes)
 
         def begin(change: Change) -> None:
             change.fact(context.host.id, Fact.JOIN_STARTED, "joining the cluster")
@@ -87,15 +87,10 @@ class ClusterJoin:
                 await _start(context, session, files)
             await _wait_until_joined(context, session)
 
-        async def finish(session: Session) -> None:
-            await session.run(commands.finish_command(context.operation.hostname))
-
-        # If the host refuses the key, provd has removed it, and all of this was done before.
+        # An older database may not know that provd has removed its key. Another member decides then.
         with suppress(AuthRefused):
             await ssh.run(context, join)
         await self._verify(context, ssh.address)
-        with suppress(AuthRefused):
-            await ssh.run(context, finish)
 
     # --- the steps ---
 
@@ -129,13 +124,13 @@ class ClusterJoin:
         self, context: OperationContext, addresses: Sequence[HostAddress], session: Session
     ) -> CorosyncFiles:
         """List the host as a member; an entry that it has already is used again."""
-        hostname, departure, options = context.operation.hostname, context.departure, context.host.options
+        hostname, options = context.operation.hostname, context.host.options
         cluster = await self._admin.cluster(context.password, avoid=hostname)
         if cluster.node(hostname) is not None and not cluster.quorate:
             # provd was killed after it had added the host to a cluster of one.
             await remove_node(context, self._admin)
             cluster = await self._admin.cluster(context.password, avoid=hostname)
-        if reason := obstacle(cluster, hostname, (), votes=_votes(context)):
+        if reason := obstacle(cluster, hostname, (), votes=context.membership.votes):
             raise ClusterFailed(reason)
         names = await resolve_names(self._admin, cluster, hostname, context.password)
         links = fit_links(cluster, hostname, addresses, names)
@@ -146,12 +141,12 @@ class ClusterJoin:
         if (entry := cluster.node(hostname)) is not None:
             request["force"] = "1"
         else:
-            nodeid = options.nodeid or (departure.nodeid if departure is not None else None)
+            nodeid = options.nodeid or context.membership.nodeid
             if nodeid is not None and nodeid not in {node.nodeid for node in cluster.nodes}:
                 request["nodeid"] = str(nodeid)
-            request["votes"] = str(_votes(context))
+            request["votes"] = str(context.membership.votes)
         await add_names(session, names)
-        await guard_quorum(context, self._admin, cluster, entry.votes if entry else _votes(context))
+        await guard_quorum(context, self._admin, cluster, entry.votes if entry else context.membership.votes)
         if not _was_added(context):
             chosen = ", ".join(f"{address} on link {number}" for number, address in links.items())
             await context.report(Event.JOIN_PROGRESS, f"adding {hostname} to the cluster with {chosen}")
@@ -180,12 +175,12 @@ class ClusterJoin:
 
     async def remove_entry(self, context: OperationContext) -> str:
         """Remove the host from the cluster again. Returns what is left there, and how to remove it."""
-        hostname, departure = context.operation.hostname, context.departure
+        hostname = context.operation.hostname
         left = f"the cluster could not be checked for an entry of {hostname}"
         with trio.move_on_after(REMOVAL_SECONDS), suppress(ClusterFailed):
             cluster = await self._admin.cluster(context.password, avoid=hostname)
             left = leftovers(cluster, hostname, context.host.ip, added=_was_added(context))
-            if left and not (departure is not None and departure.keep_entry):
+            if left and not context.membership.keep_entry:
                 await remove_node(context, self._admin)
                 return ""
         return left
@@ -196,11 +191,6 @@ def _was_added(context: OperationContext) -> bool:
     return context.fleet.store.read(
         lambda db: activity.has_in(db, context.operation.id, [Event.JOIN_PROGRESS])
     )
-
-
-def _votes(context: OperationContext) -> int:
-    departure = context.departure
-    return departure.votes if departure is not None else 1
 
 
 async def _start(context: OperationContext, session: Session, files: CorosyncFiles) -> None:

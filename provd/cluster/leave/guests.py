@@ -14,12 +14,11 @@ from provd.cluster.operation_context import OperationContext
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.migration import Migration, Way
-from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
+from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, SshFailed
 from provd.domain.operations import Guests
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
-from provd.store.cluster import departures
-from provd.store.host_changes import Change
+from provd.store import leftovers
 
 POLL_SECONDS = 1.0
 
@@ -42,14 +41,25 @@ class GuestMigration:
         departure = context.departure
         if departure is None or departure.guests is Guests.STAY:
             return
+        may_restart = departure.guests is Guests.RESTART
+
+        async def remember(vmid: int, node: str) -> None:
+            await context.fleet.change(
+                lambda change: leftovers.put_guest(
+                    change.db, context.host_id, vmid, node, may_restart=may_restart
+                )
+            )
+
         while guest := await self._guest_on(context):
-
-            def remember(change: Change, vmid: int = guest.vmid) -> None:
-                departures.add_moved_guest(change.db, context.operation.id, vmid)
-
-            await context.fleet.change(remember)
             members = await self._admin.free_members(context.password, avoid=context.node)
-            await self._move(context, guest, members, may_restart=departure.guests is Guests.RESTART)
+            await remember(guest.vmid, "")
+            try:
+                await remember(guest.vmid, await self._move(context, guest, members, may_restart=may_restart))
+            except ClusterFailed as exc:
+                # After a lost connection, the migration may still be running.
+                if not isinstance(exc.__cause__, SshFailed) and await self._guest_on(context) == guest:
+                    await _forget(context, guest)
+                raise
 
     async def obstacle(self, context: OperationContext) -> str | None:
         """Names a guest that has arrived since the checks. Raises `ClusterFailed`."""
@@ -62,26 +72,31 @@ class GuestMigration:
         return next((one for one in everything if one.node.lower() == context.node.lower()), None)
 
     async def move_back(self, context: OperationContext) -> None:
-        """Guests that cannot move back are only reported."""
-        moved = context.fleet.store.read(lambda db: departures.moved_guests(db, context.operation.id))
+        """Raises `Incomplete` at the end if a guest could not move back."""
+        moved = context.fleet.store.read(lambda db: leftovers.guests(db, context.host_id))
         if not moved:
             return
         try:
             everything = await self._admin.guests(context.password, avoid=context.node)
         except ClusterFailed as exc:
             await context.report(Event.GUEST_STAYS, f"the guests did not move back: {exc}", Level.WARNING)
-            return
-        for guest in everything:
-            if guest.vmid in moved and guest.node.lower() != context.node.lower():
-                try:
+            raise Incomplete(str(exc)) from exc
+        failures = []
+        for guest in (one for one in everything if one.vmid in moved):
+            try:
+                if guest.node.lower() != context.node.lower():
                     await self._move(context, guest, [context.node], may_restart=moved[guest.vmid])
-                except (ClusterFailed, DeadlinePassed) as exc:
-                    await context.report(Event.GUEST_STAYS, exc.reason.cause, Level.WARNING)
+                await _forget(context, guest)
+            except (ClusterFailed, DeadlinePassed) as exc:
+                await context.report(Event.GUEST_STAYS, exc.reason.cause, Level.WARNING)
+                failures.append(exc.reason.cause)
+        if failures:
+            raise Incomplete("; ".join(failures))
 
     async def _move(
         self, context: OperationContext, guest: Guest, members: Sequence[str], *, may_restart: bool
-    ) -> None:
-        """Migrate it to the first of `members` that accepts it. Raises `ClusterFailed`."""
+    ) -> str:
+        """Migrate it to the first of `members` that accepts it, and return that. Raises `ClusterFailed`."""
         try:
             found = await self._admin.migrations(guest.node, [guest])
         except SshFailed as exc:
@@ -97,7 +112,7 @@ class GuestMigration:
             await context.report(Event.GUEST_MOVES, message)
             failure = await self._migrate(context, migration, target)
             if not failure:
-                return
+                return target
         raise ClusterFailed(f"{named(guest)} cannot move away from {guest.node}: {failure}", advice=[MOVE_IT])
 
     async def _migrate(self, context: OperationContext, migration: Migration, target: str) -> str:
@@ -131,6 +146,10 @@ class GuestMigration:
             if (guest.vmid, guest.node) not in {(one.vmid, one.node) for one in everything}:
                 break
             await trio.sleep(POLL_SECONDS)
+
+
+async def _forget(context: OperationContext, guest: Guest) -> None:
+    await context.fleet.change(lambda change: leftovers.forget_guest(change.db, context.host_id, guest.vmid))
 
 
 def named(guest: Guest) -> str:

@@ -52,14 +52,6 @@ class ClusterLeave:
     # --- while the member still works ---
 
     async def drain(self, context: OperationContext) -> None:
-        """Move the guests to other members, if the operator wants that."""
-        departure = context.departure
-        if departure is None or departure.stage is not Stage.ASKED or not departure.drain:
-            return
-        await self._drain_ha(context)
-        await self._guests.move_away(context)
-
-    async def _drain_ha(self, context: OperationContext) -> None:
         """Use HA maintenance to move the services away."""
         node, left = context.node, ""
         await self._admin.set_maintenance(node, on=True)
@@ -157,8 +149,6 @@ class ClusterLeave:
             await self.leave_when_offline(context)
 
     async def remove_from_ha_rules(self, context: OperationContext) -> None:
-        if context.departure is None:
-            return
         try:
             for change in await self._admin.forget_in_ha_rules(context.node, context.password):
                 await context.report(Event.CLUSTER_HA_RULES, change)
@@ -232,19 +222,21 @@ class ClusterLeave:
 
         await context.fleet.change(write)
 
-    # --- after a failure, or after the rebuild ---
+    # --- after a failure ---
+
+    async def is_listed(self, context: OperationContext) -> bool:
+        """Whether the host is still a member with its old system. Raises `ClusterFailed`."""
+        departure, node = context.departure, context.node
+        if departure is None or departure.stage is not Stage.RELEASED:
+            return not context.has_left
+        return (await self._admin.cluster(context.password, avoid=node)).node(node) is not None
 
     async def undo(self, context: OperationContext) -> None:
-        """Restore a member that has not left yet, as far as possible."""
-        departure = context.departure
-        if departure is None or departure.stage is Stage.LEFT:
+        """Start the cluster services of a member that has not left yet."""
+        departure, node = context.departure, context.node
+        if departure is None or departure.stage is not Stage.RELEASED or self._admin.key is None:
             return
-        if departure.drain:
-            await self._end_maintenance(context)
-        if departure.stage is not Stage.RELEASED or self._admin.key is None:
-            return
-        node = context.node
-        if (await self._admin.cluster(context.password, avoid=node)).node(node) is None:
+        if not await self.is_listed(context):
             await context.report(
                 Event.CLUSTER_UNDO, f"{node} is no longer a member of the cluster: rebuild it", Level.WARNING
             )
@@ -264,29 +256,6 @@ class ClusterLeave:
             )
         else:
             await context.report(Event.CLUSTER_SERVICES_REMAIN, f"{node}: {ENABLE_SERVICES}", Level.WARNING)
-
-    async def return_guests(self, context: OperationContext) -> None:
-        """Let the guests return to a rebuilt member. Only reports what fails."""
-        drained = context.fleet.store.read(lambda db: departures.was_drained(db, context.operation.id))
-        with suppress(ClusterFailed):  # a removed node with this name may have been in maintenance
-            drained = drained or await self._admin.is_in_maintenance(context.node, context.password)
-        if drained:
-            await self._end_maintenance(context)
-        await self._guests.move_back(context)
-
-    async def _end_maintenance(self, context: OperationContext) -> None:
-        """HA maintenance outlives a restart (pve-docs, ha-manager.adoc), and a rebuild under one name."""
-        try:
-            await self._admin.set_maintenance(context.node, on=False)
-        except ClusterFailed as exc:
-            await context.report(
-                Event.MAINTENANCE_REMAINS,
-                f"{context.node} is still in HA maintenance ({exc}): run `ha-manager crm-command "
-                f"node-maintenance disable {context.node}`",
-                Level.WARNING,
-            )
-        else:
-            await context.report(Event.MAINTENANCE_ENDED, f"HA maintenance of {context.node} has ended")
 
     @asynccontextmanager
     async def _old_system(self, node: str) -> AsyncIterator[Session]:

@@ -1,4 +1,4 @@
-"""The renewal of a cluster: its members are rebuilt one at a time.
+"""The renewal of a cluster: one operation, usually a rebuild, on one member after the other.
 
 All decisions are pure functions. A renewal stores only its plan: how far it is follows from the operations of
 its hosts, so a restart of provd or a rebuild that the operator starts cannot contradict it.
@@ -13,7 +13,7 @@ from attrs import frozen
 from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import Invalid
 from provd.domain.hosts import HostId
-from provd.domain.operations import Operation, Outcome
+from provd.domain.operations import Kind, Operation, Outcome
 
 
 @frozen
@@ -70,7 +70,7 @@ class Turn:
         if not self.done or not self.failed_steps:
             return ""
         return (
-            f"{self.hostname} was rebuilt, but these steps failed: {', '.join(self.failed_steps)}. "
+            f"{self.hostname} is done, but these steps failed: {', '.join(self.failed_steps)}. "
             "Correct that before you resume"
         )
 
@@ -85,6 +85,8 @@ class Turn:
 
 @frozen(kw_only=True)
 class Renewal:
+    kind: Kind = Kind.REBUILD
+    """The operation that each member gets."""
     started_by: str
     started_at: datetime
     ended_at: datetime | None = None

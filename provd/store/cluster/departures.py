@@ -5,7 +5,6 @@ operation ends.
 """
 
 import sqlite3
-from collections.abc import Mapping
 from datetime import datetime
 
 from attrs import frozen
@@ -41,38 +40,6 @@ def of(db: Db, operation_id: OperationId) -> Departure | None:
 
 def set_stage(db: Db, operation_id: OperationId, stage: Stage) -> None:
     db.execute("UPDATE departures SET stage = ? WHERE operation_id = ?", (stage, operation_id))
-
-
-def add_moved_guest(db: Db, operation_id: OperationId, vmid: int) -> None:
-    db.execute("INSERT OR IGNORE INTO moved_guests VALUES (?, ?)", (operation_id, vmid))
-
-
-ATTEMPTS = """
-    SELECT one.id FROM operations AS one
-     WHERE host_id = (SELECT host_id FROM operations WHERE id = ?1) AND one.id <= ?1
-       AND NOT EXISTS (SELECT * FROM operations AS later
-                        WHERE later.host_id = one.host_id AND later.id >= one.id AND later.id < ?1
-                          AND later.outcome = 'done' AND later.kind IN ('rebuild', 'rejoin'))"""
-"""The operation ?1, and the failed ones before it."""
-
-
-def was_drained(db: Db, operation_id: OperationId) -> bool:
-    """Whether provd put the member into HA maintenance, also in a failed attempt before this operation."""
-    query = f"SELECT * FROM departures WHERE drain AND operation_id IN ({ATTEMPTS})"
-    return db.execute(query, (operation_id,)).fetchone() is not None
-
-
-def moved_guests(db: Db, operation_id: OperationId) -> Mapping[int, bool]:
-    """Those that provd migrated away from the member, also in failed attempts before this operation, and
-    whether they may restart to move."""
-    rows = db.execute(
-        f"""SELECT vmid, max(guests = ?2) AS may_restart
-              FROM moved_guests JOIN departures USING (operation_id)
-             WHERE operation_id IN ({ATTEMPTS})
-             GROUP BY vmid""",
-        (operation_id, Guests.RESTART),
-    )
-    return {row["vmid"]: bool(row["may_restart"]) for row in rows}
 
 
 def released(db: Db) -> frozenset[str]:

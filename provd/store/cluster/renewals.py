@@ -3,16 +3,12 @@
 from collections.abc import Sequence
 from datetime import datetime
 
-from provd.domain.activity import Event
 from provd.domain.cluster.renewal import Renewal, Turn, Window
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId, OperationId
-from provd.domain.operations import Kind, Outcome
-from provd.store import activity, hosts, operations, profile_steps
+from provd.domain.operations import Kind
+from provd.store import hosts, leftovers, operations, steps
 from provd.store.database import Db, moment, optional_moment, timestamp
-
-FAILURES = {Event.MAINTENANCE_REMAINS: "end of HA maintenance", Event.GUEST_STAYS: "return of the guests"}
-"""The steps outside the profile that can fail in a successful rebuild, by the event that reports it."""
 
 
 def start(
@@ -23,13 +19,14 @@ def start(
     restart_guests: bool,
     window: Window | None,
     at: datetime,
+    kind: Kind = Kind.REBUILD,
 ) -> None:
     """Raises `Conflict` if there is an active one."""
     if (former := latest(db)) is not None and former.active:
         raise Conflict("the cluster is being renewed already")
     cursor = db.execute(
-        "INSERT INTO renewals (started_by, started_at, restart_guests, window) VALUES (?, ?, ?, ?)",
-        (started_by, timestamp(at), restart_guests, str(window or "")),
+        "INSERT INTO renewals (started_by, started_at, restart_guests, window, kind) VALUES (?, ?, ?, ?, ?)",
+        (started_by, timestamp(at), restart_guests, str(window or ""), kind),
     )
     db.executemany(
         "INSERT INTO renewal_hosts (renewal_id, position, host_id, since_operation)"
@@ -43,23 +40,24 @@ def latest(db: Db) -> Renewal | None:
     if row is None:
         return None
     return Renewal(
+        kind=Kind(row["kind"]),
         started_by=row["started_by"],
         started_at=moment(row["started_at"]),
         ended_at=optional_moment(row["ended_at"]),
         restart_guests=bool(row["restart_guests"]),
         window=Window.parse(row["window"]) if row["window"] else None,
         paused=row["paused"],
-        turns=tuple(_turns(db, row["id"])),
+        turns=tuple(_turns(db, row["id"], Kind(row["kind"]))),
     )
 
 
-def _turns(db: Db, renewal_id: int) -> list[Turn]:
+def _turns(db: Db, renewal_id: int, kind: Kind) -> list[Turn]:
     rows = db.execute(
         """SELECT host_id, accepted_operation,
                   (SELECT max(id) FROM operations
                     WHERE host_id = one.host_id AND id > since_operation AND kind IN (?, ?)) AS operation_id
              FROM renewal_hosts AS one WHERE renewal_id = ? ORDER BY position""",
-        (Kind.REBUILD, Kind.REJOIN, renewal_id),
+        (kind, Kind.REJOIN if kind is Kind.REBUILD else kind, renewal_id),
     ).fetchall()
     return [
         Turn(
@@ -68,18 +66,16 @@ def _turns(db: Db, renewal_id: int) -> list[Turn]:
             operation=operations.get(db, row["operation_id"]) if row["operation_id"] else None,
             failed_steps=()
             if row["operation_id"] in (None, row["accepted_operation"])
-            else _failed_steps(db, row["operation_id"]),
+            else _failed_steps(db, row["host_id"], row["operation_id"]),
         )
         for row in rows
     ]
 
 
-def _failed_steps(db: Db, operation_id: OperationId) -> tuple[str, ...]:
-    failed = [step.title for step in profile_steps.of(db, operation_id) if step.outcome is Outcome.FAILED]
-    failed += [title for event, title in FAILURES.items() if activity.has_in(db, operation_id, [event])]
-    if operations.get(db, operation_id).reason.cause:  # Its last step was broken off.
-        failed.append(FAILURES[Event.GUEST_STAYS])
-    return tuple(dict.fromkeys(failed))
+def _failed_steps(db: Db, host_id: HostId, operation_id: OperationId) -> tuple[str, ...]:
+    """Without those that were repaired or dismissed since."""
+    owed = leftovers.steps(db, host_id)
+    return tuple(row.title for row in steps.not_done(db, operation_id) if row.name in owed)
 
 
 def pause(db: Db, reason: str) -> None:

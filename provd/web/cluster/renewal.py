@@ -8,7 +8,7 @@ from quart import Blueprint, Response, g
 
 from provd.domain.cluster.renewal import Turn, expected_end
 from provd.domain.hosts import HostId, OperationId
-from provd.domain.operations import Outcome
+from provd.domain.operations import Kind, Outcome
 from provd.operations.renew_cluster import RenewalRequest
 from provd.store.database import now
 from provd.web.daemon_parts import Parts
@@ -26,6 +26,8 @@ class RenewedHostView(TypedDict):
 
 
 class RenewalView(TypedDict):
+    kind: Kind
+    """The operation that each member gets."""
     started_by: str
     started_at: Time
     ended_at: Time | None
@@ -102,13 +104,14 @@ def renewal_view(parts: Parts) -> RenewalView | None:
     if renewal is None:
         return None
     end = None
-    if renewal.active and not renewal.paused:
+    if renewal.active and not renewal.paused and renewal.kind is Kind.REBUILD:
         usual = [parts.usual_times.rebuild_seconds(parts.fleet.host(one.host_id)) for one in renewal.waiting]
         left = remaining_seconds(parts, renewal.current)
         known = [seconds for seconds in usual if seconds is not None]
         if left is not None and len(known) == len(usual):
             end = expected_end(renewal, now().astimezone(), timedelta(seconds=left), known)
     return {
+        "kind": renewal.kind,
         "started_by": renewal.started_by,
         "started_at": rfc3339(renewal.started_at),
         "ended_at": rfc3339(renewal.ended_at) if renewal.ended_at is not None else None,

@@ -14,7 +14,7 @@ from werkzeug.datastructures import MultiDict
 
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.products import Product
-from provd.domain.operations import Operation, will_erase
+from provd.domain.operations import Operation
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
 from provd.web.daemon_parts import Parts
@@ -153,7 +153,7 @@ def paused_view(parts: Parts, operation: Operation, host: Host) -> View:
         **operation_view(operation),
         "state": host.state,
         "state_since": rfc3339(host.state_since),
-        "erases": will_erase(operation, host.state),
+        "erases": parts.sequencer.will_erase(operation),
         "online": parts.cluster_monitor.has_online(host.hostname),
     }
 

@@ -11,7 +11,7 @@ from quart import Blueprint, Response, g
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import HostId, HostOptions, Mac
 from provd.domain.operations import Kind, Operation
-from provd.operations.rebuild import RebuildRequest
+from provd.operations.rebuild import RebuildRequest, options_of
 from provd.operations.registration import HostDefinition
 from provd.preflight.preflight import BlockedByChecks
 from provd.preflight.view import PreflightView, preflight_check_view, report_view
@@ -247,6 +247,12 @@ def blueprint(parts: Parts) -> Blueprint:
         """Apply the profile of a running cluster member again. Changes only what differs."""
         return _started(await parts.operations.start(host_id, Kind.PROFILE, g.actor))
 
+    @api.post("/hosts/<id:host_id>/repair")
+    @endpoint
+    async def repair_host(host_id: HostId) -> Accepted[OperationView]:
+        """Resolve the leftovers of a running member: repeat failed steps, and bring its guests back."""
+        return _started(await parts.operations.start(host_id, Kind.REPAIR, g.actor))
+
     @api.post("/hosts/<id:host_id>/rebuild")
     @endpoint
     async def rebuild_host(
@@ -262,7 +268,8 @@ def blueprint(parts: Parts) -> Blueprint:
         if not dry_run:
             return _started(await parts.rebuild_starter.start(host_id, body, g.actor))
         report, facts = await parts.rebuild_starter.check(host_id, body)
-        view = report_view(report, facts)
+        plan = parts.sequencer.plan(Kind.REBUILD, facts.host, options_of(body, report, facts))
+        view = report_view(report, facts, [row.title for row in plan])
         if wants_fragment():
             dialog = rebuild_dialog(parts, facts.host, view)
             return fragment("hosts/rebuild-form.html", erases=view["disks"], **dialog)

@@ -25,6 +25,7 @@ from provd.web.hosts.host_status import Facts, blocked, outlook
 from provd.web.hosts.host_views import delay_of, lacks_password, needs_password, one_host
 from provd.web.hosts.machine_questions import questions
 from provd.web.json_views import View, activity_view, operation_view
+from provd.web.operations.leftovers import leftovers_view
 from provd.web.operations.wipe import certificates
 from provd.web.rendering import RECENT, Pages
 
@@ -69,6 +70,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return page.draw(
             **rebuild_dialog(parts, host),
             machines=questions(parts, host.id),
+            leftovers=leftovers_view(parts, host),
             outlook=summary,
             note=summary.why or ("" if is_reason else note),
             late=late,

@@ -9,19 +9,10 @@ from attrs import frozen
 
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
-from provd.domain.operations import Kind, Operation, Outcome
+from provd.domain.operations import TRAITS, Kind, Operation, Outcome
 from provd.web.rendering import duration
 
 BUILDS = (Kind.REBUILD, Kind.REJOIN)
-
-UNCHANGED: Mapping[Kind, str] = {
-    Kind.REBUILD: "Nothing has changed yet. The host is waiting to leave the cluster.",
-    Kind.REJOIN: "Nothing has changed yet.",
-    Kind.DECOMMISSION: "The host leaves the cluster, then provd forgets it.",
-    Kind.PROFILE: "The host works as before.",
-    Kind.WIPE: "The page of the operation shows the disks.",
-}
-"""For an operation that has not changed its host's state yet."""
 
 
 @frozen(kw_only=True)
@@ -93,7 +84,7 @@ def outlook(facts: Facts) -> Outlook:
 def _ahead(facts: Facts, running: Operation) -> str:
     if running.paused:
         return f"It is paused: {running.paused}. Resume or cancel it on its page."
-    unchanged = UNCHANGED[running.kind] if facts.host.state in SETTLED else ""
+    unchanged = TRAITS[running.kind].running if facts.host.state in SETTLED else ""
     asks = f"Enter the cluster's root password on the page of {running.kind} {running.id}."
     return " ".join(filter(None, [unchanged, asks if facts.lacks_password else ""]))
 

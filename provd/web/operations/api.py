@@ -8,7 +8,8 @@ from quart import Blueprint, Response, g
 from provd.domain.errors import Conflict, Invalid, NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.operations import Outcome
-from provd.store import activity, operations, saved_settings
+from provd.store import activity, operations
+from provd.store.cluster import snapshots
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import ROWS, Limit, Media, endpoint
 from provd.web.http.request_bodies import PasswordRequest
@@ -64,10 +65,11 @@ def blueprint(parts: Parts) -> Blueprint:
 
         It contains secrets, such as SSH host keys and password hashes.
         """
-        saved = read(lambda db: saved_settings.of(db, operation_id))
-        if saved is None:
-            raise NotFound(f"operation {operation_id} saved no settings")
-        response = Response(parts.old_system.open(operation_id, saved), content_type="application/gzip")
+        saved = read(lambda db: snapshots.taken_by(db, operation_id))
+        if saved is None or not saved.has_archive:
+            raise NotFound(f"operation {operation_id} saved no settings, or they were deleted since")
+        archive = read(lambda db: snapshots.archive(db, saved.id, parts.old_system.seal))
+        response = Response(archive, content_type="application/gzip")
         name = f"{read(lambda db: operations.get(db, operation_id)).hostname}-{operation_id}.tar.gz"
         response.headers["Content-Disposition"] = f'attachment; filename="{name}"'
         return response
@@ -112,7 +114,7 @@ def blueprint(parts: Parts) -> Blueprint:
         if body.cluster_password is None:
             raise Invalid("cluster_password is missing", "cluster_password")
         if not read(lambda db: operations.get(db, operation_id)).active:
-            raise Conflict(f"operation {operation_id} is over already")
+            raise Conflict(f"operation {operation_id} has already ended")
         parts.passwords.give(operation_id, body.cluster_password)
 
     @api.get("/activity")

@@ -5,7 +5,6 @@ from quart import Blueprint, Response, request
 from provd.domain.activity import Level
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
-from provd.domain.operations import will_erase
 from provd.progress.lateness import ON_TIME
 from provd.store import activity, operations
 from provd.web.daemon_parts import Parts
@@ -41,7 +40,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             **progress(parts, operation),
             operation=operation_view(operation),
             machines=questions(parts, host.id) if host is not None and operation.active else (),
-            erases=host is not None and will_erase(operation, host.state),
+            erases=operation.active and parts.sequencer.will_erase(operation),
             host=one_host(parts, host) if host is not None else None,
             note=read(lambda db: note_of(db, host)) if host is not None else "",
             late=delay_of(parts, host, operation) if host is not None and operation.active else ON_TIME,

@@ -10,19 +10,14 @@ from attrs import define
 
 from cluster.admin_lab import KILL_OWN_SSHD, PASSWORD, Lab, open_admin
 from deploy.lab.cluster import HaResource
-from provd.cluster.join import join as joining
 from provd.cluster.leave import commands as leave_commands
-from provd.cluster.leave import leave as leaving
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
 from provd.domain.activity import Event
-from provd.domain.errors import ClusterFailed, Reason
+from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import HostOptions, Mac
-from provd.domain.operations import Departure, Kind, Operation, OperationOptions, Outcome, Stage
-from provd.operations import clean_up
-from provd.operations.rebuild import finish_join
-from provd.operations.runner import CLEAN_UP_SECONDS
+from provd.domain.operations import Departure, Kind, Operation, OperationOptions, Stage
 from provd.store import hosts, operations
 from provd.store.cluster import departures
 from provd.store.host_changes import Change
@@ -170,26 +165,6 @@ async def test_waits_for_started_ha_services_only(world: World) -> None:
     assert world.lab.told()[-1].endswith(": vm:101 (stopped), vm:102 (disabled)")
 
 
-async def test_ends_the_maintenance_that_a_failed_attempt_began(world: World) -> None:
-    """While the guests return, other hosts can join, and the operation cannot fail any more."""
-    failed = await world.leaver("pve2", Stage.ASKED)
-    await world.cluster_leave.drain(failed)
-    assert world.lab.cluster.read().ha_maintenance == ["pve2"]
-
-    def try_again(change: Change) -> Operation:
-        operations.close(change.db, failed.operation.id, Outcome.FAILED, Reason(), NOW)
-        return operations.open_(change.db, failed.host, Kind.REJOIN, "a test", NOW)
-
-    retry = await world.lab.fleet.change(try_again)
-    await world.membership_lock.acquire(retry)
-    context = OperationContext(fleet=world.lab.fleet, operation=retry, password=PASSWORD)
-    await finish_join(context)
-    assert world.membership_lock.holder() is None
-    assert world.lab.fleet.store.read(lambda db: operations.get(db, retry.id)).ending is Outcome.DONE
-    await world.cluster_leave.return_guests(context)
-    assert world.lab.cluster.read().ha_maintenance == []
-
-
 async def test_does_not_remove_a_member_that_cannot_be_disarmed(world: World) -> None:
     """It would come back. The operator is asked to switch it off."""
     (world.root("pve2") / "etc/corosync/authkey.disarmed-by-provd/x").mkdir(parents=True)
@@ -228,12 +203,6 @@ async def test_removes_a_member_that_is_off(world: World) -> None:
     assert not member.must_leave
     assert world.membership_lock.holder() is None
     assert world.always_quorate()
-
-
-def test_reports_an_unreachable_member_within_the_cleanup_deadline() -> None:
-    """A machine that is off drops packets, so that connections only time out."""
-    assert leaving.CONNECT_SECONDS + clean_up.HOST_SECONDS < CLEAN_UP_SECONDS
-    assert clean_up.HOST_SECONDS + joining.REMOVAL_SECONDS < CLEAN_UP_SECONDS
 
 
 @pytest.mark.parametrize("world", [2], indirect=True, ids=["two"])

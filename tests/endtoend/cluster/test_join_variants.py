@@ -58,7 +58,7 @@ async def test_a_member_is_rebuilt_with_ssh_key_and_token_only(tmp_path: Path) -
         saved = await world.client.get(f"/api/operations/{over['id']}/old-settings")
         with tarfile.open(fileobj=io.BytesIO(saved.content)) as archive:
             assert "etc/cron.d/backup" in archive.getnames()
-        [(missing,)] = world.rows("SELECT missing FROM saved_settings")
+        [(missing,)] = world.rows("SELECT missing FROM snapshots")
         assert json.loads(missing)["files"] == ["/etc/cron.d/backup"]
 
 

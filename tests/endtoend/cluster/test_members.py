@@ -17,7 +17,6 @@ from deploy.lab.machine.machine import Machine
 from endtoend.world import Json, World, open_world
 from fake_root import FakeRoot
 from provd.domain.activity import Event
-from provd.progress.cancel_preview import END_NOOUT
 from timeouts import TIMEOUT
 
 
@@ -200,7 +199,7 @@ async def test_a_cancelled_rebuild_gives_ceph_its_node_back(tmp_path: Path) -> N
         (machine.root / "run/ceph-is-safe").touch()
         await world.reported(operation, Event.OPERATION_WAITS)
         undo = (await world.call("GET", f"/api/operations/{operation['id']}/progress"))["undo"]
-        assert END_NOOUT.format(node="pve3") in undo
+        assert any("clears `noout` for pve3" in sentence for sentence in undo)
         await world.call("POST", f"/api/operations/{operation['id']}/cancel")
         calls = [call for root in roots for call in root.calls()]
         assert sum("osd set-group noout pve3" in call for call in calls) == 1

@@ -43,7 +43,7 @@ async def test_cancel_in_every_state(world: World, state: State) -> None:
     if state in (State.FIRST_BOOT, State.JOINING):
         assert not (machine.root / "root/.ssh/authorized_keys2").exists()
     refused = await world.call("POST", f"/api/operations/{operation['id']}/cancel", expect=409)
-    assert "over already" in refused["detail"]
+    assert "already ended" in refused["detail"]
     assert "nuc1" not in world.member_states()
     assert world.cluster.read().quorate
     again = await world.rebuild(host, cluster_password=world.password)

@@ -138,8 +138,10 @@ COMMANDS = (
     post(422, "/api/hosts/1/rebuild", {"cluster_password": 5}, "must be text", field="cluster_password"),
     post(409, "/api/hosts/3/rebuild", {}, "rebuild 2"),
     Bad(status=409, what="DELETE /api/hosts/3", words=("rebuild 2 of nuc3 is in progress: cancel it first",)),
-    post(409, "/api/operations/1/cancel", {}, "operation 1 is over already: cancelled"),
-    post(409, "/api/operations/1/cluster-password", {"cluster_password": "x"}, "operation 1 is over already"),
+    post(409, "/api/operations/1/cancel", {}, "operation 1 has already ended: cancelled"),
+    post(
+        409, "/api/operations/1/cluster-password", {"cluster_password": "x"}, "operation 1 has already ended"
+    ),
     post(422, "/api/operations/2/cluster-password", {}, "cluster_password is missing"),
     post(404, "/api/hosts/77/rebuild", {}, "77"),
     post(404, "/api/operations/77/cancel", {}, "77"),

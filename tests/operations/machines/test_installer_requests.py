@@ -31,10 +31,11 @@ from provd.domain.operations import Kind, OperationOptions
 from provd.domain.text.secrets import Secret
 from provd.images.drivers import DRIVERS
 from provd.live_system.system import LiveSystem
-from provd.operations import clean_up
 from provd.operations.machines.identity_check import MachineIdentity
-from provd.operations.rebuild import Rebuild, RebuildRequest
+from provd.operations.rebuild import RebuildRequest
 from provd.operations.registration import HostDefinition
+from provd.operations.sequence import Sequencer
+from provd.operations.steps import join
 from provd.store import activity, hosts, images, operations
 from provd.store.database import now, timestamp
 from provd.store.images import NewImage
@@ -385,7 +386,7 @@ async def test_a_cancelled_installation_gets_no_first_boot_script(
         cleaning.set()
         await trio.sleep_forever()
 
-    monkeypatch.setattr(clean_up.HostCleanUp, "run", wait)
+    monkeypatch.setattr(Sequencer, "undo", wait)
     host = await start_rebuild(parts)
     script = script_token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
     [operation] = parts.store.read(operations.active)
@@ -537,7 +538,7 @@ async def test_stores_the_reported_hardware(parts: Parts) -> None:
 
 async def test_reports_other_hardware_than_before(parts: Parts, monkeypatch: pytest.MonkeyPatch) -> None:
     """At the first boot, when everything is known."""
-    monkeypatch.setattr(clean_up, "HOST_SECONDS", 0.1)  # no SSH server answers
+    monkeypatch.setattr(join, "HOST_SECONDS", 0.1)  # no SSH server answers
 
     def told() -> list[Activity]:
         return parts.store.read(lambda db: activity.with_events(db, 0, [Event.HOST_HARDWARE_CHANGED], 9))
@@ -796,7 +797,7 @@ async def test_no_installer_after_the_end_of_the_offer(
     async def run(*_: object) -> None:
         await trio.sleep_forever()
 
-    monkeypatch.setattr(Rebuild, "run", run)
+    monkeypatch.setattr(Sequencer, "run", run)
     host = await start_rebuild(parts, booted=booted)
     assert what_boots(parts, host) == {Boots.INSTALLER}
     await parts.store.write(lambda db: db.execute(f"UPDATE hosts SET {change}"))

@@ -10,7 +10,6 @@ import httpx
 import pytest
 import trio
 
-from provd.cluster.access import ClusterAccess
 from provd.cluster.ssh.temporary_key import KEY_LIVES
 from provd.domain.activity import Activity, Event, Level, NewActivity
 from provd.domain.errors import Reason
@@ -18,7 +17,8 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import REBUILD_STATES, Fact, State
 from provd.domain.operations import Departure, Kind, Operation, Outcome, Stage
 from provd.domain.text.secrets import Secret
-from provd.store import activity, operations, profile_steps
+from provd.operations.leftovers import dismiss
+from provd.store import activity, leftovers, operations, profile_steps
 from provd.store.cluster import departures, rejoins
 from provd.store.cluster.rejoins import Retry
 from provd.store.host_changes import Change
@@ -28,7 +28,6 @@ from provd.web.http.server import listen, serve
 from provd.web.operations import operation as operation_page
 from provd.web.operations.log_download import BATCH, LogFile, as_text, download, file_name
 from provd.web.operations.operation_status import progress, progress_view
-from provd.web.operations.operation_steps import STATES, STATIONS, Step, steps
 from timeouts import TIMEOUT
 from web import node
 from web.page_lab import EVIL, Page, active, end, get, host_in, html, note, register
@@ -228,12 +227,8 @@ async def test_cancelling_a_waiting_member_changes_nothing(parts: Parts) -> None
 
     await parts.fleet.change(begin)
     told = shown(parts)
-    assert told["undo"] == [
-        "Nothing on pve1 was changed.",
-        "pve1 stays a member of the cluster.",
-        "provd ends the HA maintenance of pve1: HA may move services back to it.",
-    ]
-    assert [(step.station.key, step.place) for step in told["steps"]][:2] == [
+    assert told["undo"] == ["pve1 keeps its system and stays in the cluster."]
+    assert [(step["step"], step["place"]) for step in told["steps"]][:2] == [
         ("turn", "here"),
         ("pxe_ready", "ahead"),
     ]
@@ -388,109 +383,6 @@ def a_departure(stage: Stage, *, drain: bool = False, keep_entry: bool = False) 
     return Departure(node="pve1", nodeid=1, votes=1, drain=drain, keep_entry=keep_entry, stage=stage)
 
 
-def entering(*states: State) -> list[Activity]:
-    """One activity row per minute: the host changes its state, or not."""
-    lines, before = [], State.REGISTERED
-    for minute, after in enumerate(states):
-        at = START + timedelta(minutes=minute)
-        lines.append(Activity(id=minute + 1, at=at, event="x", message="x", before=before, after=after))
-        before = after
-    return [*lines, Activity(id=99, at=START, event="x", message="x", before=before, after=before)]
-
-
-def places(found: Sequence[Step]) -> str:
-    return " ".join(step.place for step in found)
-
-
-@pytest.mark.parametrize(
-    ("outcome", "state", "entered", "expected"),
-    [
-        (None, State.PXE_READY, REBUILD_STATES[:1], "here ahead ahead ahead ahead ahead ahead"),
-        (None, State.INSTALLING, REBUILD_STATES[:3], "done done here ahead ahead ahead ahead"),
-        (None, State.JOINING, (), "done done done done done here ahead"),
-        (None, State.READY, (), "ahead ahead ahead ahead ahead ahead ahead"),
-        (Outcome.DONE, State.READY, REBUILD_STATES, "done done done done done done done"),
-        (Outcome.DONE, State.PXE_READY, REBUILD_STATES, "done done done done done done done"),
-        (Outcome.FAILED, State.FAILED, REBUILD_STATES[:2], "done stopped ahead ahead ahead ahead ahead"),
-        (Outcome.CANCELLED, None, (), "stopped ahead ahead ahead ahead ahead ahead"),
-    ],
-)
-def test_the_status_of_steps(
-    outcome: Outcome | None, state: State | None, entered: tuple[State, ...], expected: str
-) -> None:
-    """From the outcome, the host's state, and the log."""
-    found = steps(an_operation(outcome), state, None, entering(*entered))
-    assert places(found) == expected
-    assert [step.station for step in found] == [STATIONS[one] for one in REBUILD_STATES]
-
-
-def test_the_duration_of_steps() -> None:
-    """Until the next one that was entered, or the end of the operation."""
-    road = (State.PXE_READY, State.PXE_BOOTED, State.INSTALLING, State.FIRST_BOOT)
-    told = entering(*road)
-    found = {step.station.key: step for step in steps(an_operation(Outcome.FAILED), None, None, told)}
-    assert found["installing"].since == START + timedelta(minutes=2)
-    assert found["installing"].until == START + timedelta(minutes=3)
-    assert found["installing"].line == 3
-    assert (found["installed"].place, found["installed"].since) == ("done", None)
-    assert found["first_boot"].until == START + timedelta(minutes=9)
-    running = steps(an_operation(), State.FIRST_BOOT, None, told)[4]
-    assert (running.place, running.until) == ("here", None)
-
-
-@pytest.mark.parametrize(
-    ("outcome", "state", "entered", "expected"),
-    [
-        (None, State.READY, 0, "here ahead ahead"),
-        (None, State.PXE_READY, 1, "done here ahead"),
-        (Outcome.CANCELLED, State.READY, 0, "stopped ahead ahead"),
-        (Outcome.FAILED, State.FAILED, 1, "done stopped ahead"),
-    ],
-)
-def test_the_first_step_of_a_member(
-    outcome: Outcome | None, state: State, entered: int, expected: str
-) -> None:
-    """It waits to leave the cluster."""
-    departure = a_departure(Stage.ASKED)
-    found = steps(an_operation(outcome), state, departure, entering(*REBUILD_STATES[:entered]))
-    assert places(found[:3]) == expected
-    assert (found[0].station.key, found[0].since) == ("turn", START)
-    assert len(found) == len(REBUILD_STATES) + 1
-
-
-@pytest.mark.parametrize(
-    ("stage", "outcome", "expected"),
-    [
-        (None, None, "here ahead"),
-        (Stage.ASKED, None, "here ahead ahead ahead"),
-        (Stage.RELEASED, None, "done here ahead ahead"),
-        (Stage.LEFT, None, "done done here ahead"),
-        (Stage.RELEASED, Outcome.FAILED, "done stopped ahead ahead"),
-        (Stage.LEFT, Outcome.DONE, "done done done done"),
-    ],
-)
-def test_the_steps_of_a_decommission(stage: Stage | None, outcome: Outcome | None, expected: str) -> None:
-    """With the times from the activity log."""
-    told = [
-        Activity(id=number, at=START + timedelta(minutes=number), event=event, message="x")
-        for number, event in enumerate(DEPARTURE_EVENTS, start=1)
-    ]
-    departure = a_departure(stage) if stage is not None else None
-    found = steps(an_operation(outcome, Kind.DECOMMISSION), State.READY, departure, told)
-    assert places(found) == expected
-    for step in found:
-        assert (step.since is not None) == (step.place != "ahead")
-
-
-def test_the_steps_of_a_rejoin() -> None:
-    """Without an installation."""
-    assert STATES[Kind.REJOIN] == (State.FIRST_BOOT, State.JOINING, State.READY)
-    found = steps(
-        an_operation(kind=Kind.REJOIN), State.JOINING, None, entering(State.FIRST_BOOT, State.JOINING)
-    )
-    assert places(found) == "done here ahead"
-
-
 async def test_reads_the_stages_of_a_departure(parts: Parts) -> None:
     """From the activity log with other rows."""
     host = await register(parts, "pve1")
@@ -570,25 +462,8 @@ def test_the_log_script(tmp_path: Path) -> None:
     assert f"BLOCK = {operation_page.BLOCK};" in (tmp_path / "lines.js").read_text()
 
 
-@pytest.mark.parametrize("possible", [True, False])
-async def test_a_failed_step_of_the_profile_can_be_repeated(
-    parts: Parts, monkeypatch: pytest.MonkeyPatch, possible: bool
-) -> None:
-    """Without a rebuild, if provd can log in to the host."""
-    monkeypatch.setattr(ClusterAccess, "can_log_in", lambda access, host: possible)
-    host = await host_in(parts, State.READY)
-
-    def take(change: Change) -> None:
-        profile_steps.plan(change.db, OperationId(1), [("packages", State.FIRST_BOOT)])
-        profile_steps.finish(change.db, OperationId(1), "packages", Outcome.FAILED, "no such package")
-
-    await parts.fleet.change(take)
-    assert ("Apply profile again" in await html(parts, "/ops/1")) == possible
-    assert ("open-profile" in await html(parts, f"/hosts/{host.id}")) == possible
-
-
 async def test_shows_the_steps_of_the_profile(parts: Parts) -> None:
-    """Below the state in which provd takes them. A new plan replaces only those that were not taken."""
+    """A new plan replaces only those that were not taken."""
     await host_in(parts, State.FIRST_BOOT)
     [operation] = active(parts)
 
@@ -598,15 +473,29 @@ async def test_shows_the_steps_of_the_profile(parts: Parts) -> None:
             profile_steps.finish(change.db, operation.id, "repositories", Outcome.FAILED, EVIL)
 
     await parts.fleet.change(take)
-    page = Page(await html(parts, "/ops/1"))
-    assert [one["data-outcome"] for tag, one in page.elements if tag == "li" and "data-outcome" in one] == [
-        "failed",
-        "running",
-        "ahead",
-    ]
-    assert EVIL in page.text
     assert [step["title"] for step in progress_view(parts, operation)["profile"]] == [
         "repositories",
         "NTP",
         "DNS",
     ]
+
+
+async def test_an_operation_without_recorded_steps_has_its_phases(parts):
+    await host_in(parts, State.INSTALLING)
+    assert [step["place"] for step in shown(parts)["steps"]] == ["done", "done", "here", *["ahead"] * 4]
+    await fail(parts, Reason("no luck"))
+    found = shown(parts)["steps"]
+    assert [step["step"] for step in found] == list(REBUILD_STATES)
+    assert [step["place"] for step in found] == ["done", "done", "stopped", *["ahead"] * 4]
+    assert found[1]["until"] == found[2]["since"] is not None
+
+
+async def test_a_leftover_is_shown_until_it_is_dismissed(parts):
+    host = await host_in(parts, State.READY)
+    await parts.store.write(lambda db: leftovers.put_failure(db, host.id, "profile", EVIL))
+    for path in ("/ops/1", "/hosts/1"):
+        text = Page(await html(parts, path)).text
+        assert EVIL in text
+        assert "credentials.cluster_ssh_key_file" in text
+    await parts.fleet.change(lambda change: dismiss(change, host.id, "profile", "a test"))
+    assert "leftovers" not in Page(await html(parts, "/hosts/1")).all("id")

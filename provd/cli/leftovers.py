@@ -1,0 +1,43 @@
+"""The commands for what operations have left behind on a host."""
+
+from urllib.parse import quote
+
+import click
+
+from provd.cli.client import Client
+from provd.cli.operations import finish
+from provd.cli.output import host_argument, output_option, print_json, print_table, wait_option
+
+
+@click.command()
+@host_argument
+@click.option("--dismiss", metavar="STEP", help="Forget this entry. Changes nothing in the cluster.")
+@output_option
+@click.pass_obj
+def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> None:
+    """List what operations have left behind."""
+    found = client.host(host)
+    path = f"/api/hosts/{found['id']}/leftovers"
+    if dismiss is not None:
+        client.request("DELETE", f"{path}/{quote(dismiss, safe='')}")
+    left = client.get(path)
+    if output == "json":
+        print_json(left)
+        return
+    rows = [(one["step"], one["message"]) for one in left["leftovers"]]
+    none = left["cannot_repair"] if found["operation_id"] else "Nothing is left to do."
+    print_table(("step", "leftover"), rows, none=none)
+    if rows:
+        click.echo(
+            left["cannot_repair"] or f"To resolve this: provd host repair {found['hostname']}", err=True
+        )
+
+
+@click.command()
+@host_argument
+@wait_option
+@output_option
+@click.pass_obj
+def repair(client: Client, host: str, waits: bool, output: str) -> None:
+    """Repeat failed steps and bring guests back."""
+    finish(client, client.post(f"/api/hosts/{client.host(host)['id']}/repair", {}), waits, output)

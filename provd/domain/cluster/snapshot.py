@@ -1,0 +1,53 @@
+"""What provd has read from a cluster member, so that it can come back as itself."""
+
+from datetime import datetime
+
+from attrs import field, frozen
+
+from provd.domain.hosts import OperationId
+
+
+@frozen(kw_only=True)
+class CephServices:
+    release: str = ""
+    """Empty: the node does not run Ceph."""
+    daemons: tuple[str, ...] = ()
+    """The kinds other than OSDs: mon, mgr, mds."""
+
+    def __or__(self, newer: "CephServices") -> "CephServices":
+        daemons = tuple(sorted({*self.daemons, *newer.daemons}))
+        return CephServices(release=newer.release or self.release, daemons=daemons)
+
+
+@frozen(kw_only=True)
+class Membership:
+    """A node's entry in the cluster."""
+
+    nodeid: int | None = None
+    votes: int = 1
+    links: dict[int, str] = field(factory=dict)
+    keep_entry: bool = False
+    """The entry stays while the node is away."""
+
+
+@frozen(kw_only=True)
+class NodeFacts:
+    """Stored as plain JSON, so each field needs a default, and none may be secret."""
+
+    membership: Membership = Membership()
+    ceph: CephServices = CephServices()
+
+
+@frozen(kw_only=True)
+class Snapshot:
+    id: int
+    operation_id: OperationId | None
+    """The operation that took it."""
+    taken_at: datetime
+    facts: NodeFacts
+    has_archive: bool
+    """Whether the node's files were saved."""
+    pinned: bool
+    """The host is being restored from it. Until that is complete, no newer snapshot takes its place."""
+    missing: str | None
+    """What the new system does not have, as JSON. None: not compared yet."""

@@ -1,0 +1,39 @@
+"""The records of an operation's steps, and of what operations have left behind on a host."""
+
+from datetime import datetime
+
+from attrs import frozen
+
+from provd.domain.operations import Outcome
+
+
+@frozen(kw_only=True)
+class StepRow:
+    name: str
+    title: str
+    phase: str
+    """The key of the phase that it appears under."""
+    planned: bool = True
+    """False: the operation does not need it, unless an earlier step finds otherwise."""
+    started_at: datetime | None = None
+    ended_at: datetime | None = None
+    outcome: Outcome | None = None
+    detail: str = ""
+    """What it did, or why it failed."""
+    line: int | None = None
+    """The last line of the operation's log when the step started."""
+    undone: bool = False
+
+    @property
+    def started(self) -> bool:
+        return self.started_at is not None or self.outcome is not None
+
+
+@frozen(kw_only=True)
+class Leftover:
+    """Something that stays wrong with a host until a step succeeds, in whichever operation."""
+
+    step: str
+    """The name of that step."""
+    message: str
+    """What is wrong, in whole sentences."""

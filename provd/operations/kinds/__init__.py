@@ -1,0 +1,1 @@
+"""The kinds of operations, each as a list of steps."""

@@ -1,0 +1,221 @@
+"""A rebuild, and the rejoin that repeats its end on the system that it has installed."""
+
+from collections.abc import Sequence
+
+from attrs import evolve
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.checks import Check
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host, StaticAddress
+from provd.domain.installation.products import Product
+from provd.domain.lifecycle import BOOTS, Boots, Fact, State, advance
+from provd.domain.machines.identity import HostIdentity
+from provd.domain.operations import (
+    Departure,
+    Operation,
+    OperationOptions,
+)
+from provd.images.installer_mode import installer_of
+from provd.installer import memory
+from provd.operations import inventory_outbox
+from provd.operations.kinds.definition import Definition, Phase
+from provd.operations.steps import boot, ceph, guests, join, leave, set_up, snapshot, temporary_key
+from provd.operations.steps.context import Context, Services
+from provd.operations.steps.step import Step
+from provd.progress.timeline import MILESTONES
+from provd.store import hosts, images, operations, steps
+from provd.store.cluster import created_cluster, departures, member_machines, rejoins, safeguards
+from provd.store.host_changes import Change
+from provd.store.machines import disk_selections, identities
+
+PREPARE = (
+    snapshot.SNAPSHOT,
+    guests.START_MAINTENANCE,
+    guests.MOVE_GUESTS,
+    ceph.STOP_CEPH,
+    leave.RELEASE_FOR_REBUILD,
+)
+"""A member works as before until the last of these has ended."""
+
+BEFORE_JOIN = (
+    join.CONFIRM,
+    set_up.NETWORK,
+    set_up.DATA_DISKS,
+    set_up.PROFILE,
+    snapshot.COMPARE,
+    set_up.RESTART,
+    join.WAIT_TO_JOIN,
+)
+
+AFTER_JOIN = (
+    join.FINISH_JOIN,
+    ceph.START_CEPH,
+    set_up.FINISH_PROFILE,
+    temporary_key.REMOVE_KEY,
+    guests.END_MAINTENANCE,
+    guests.RETURN_GUESTS,
+)
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    if advance(host.state, Fact.REBUILD_STARTED) is not State.PXE_READY:
+        raise Conflict(f"{host.hostname} is {host.state} and cannot be rebuilt now")
+    if host.protected:
+        raise Conflict(f"{host.hostname} is protected: {host.protected}")
+    rejoins.forget(change.db, host.id)
+    _expect_machine(change, host, operation, options)
+    services.keys.create(change, operation)
+    if options.layout is not None:
+        hosts.set_layout(change.db, host.id, options.layout)
+    if options.system_disks is not None:
+        disk_selections.put(change.db, operation.id, options.system_disks)
+    if not services.config.proxmox.installer_url:
+        _choose_image(change, host, operation, services.profiles.server_types.product_of(host))
+    if options.member is None:
+        boot.offer_installer(services, change, host, operation)
+    else:
+        departures.put(change.db, operation.id, Departure.of(options.member, options))
+        safeguards.put(change.db, operation.id, options.safeguards)
+        snapshot.begin_snapshot(change, host, operation, options)
+    if options.kept_address is not None and host.options.address is None:
+        _keep_address(change, host, operation, options.kept_address)
+    if options.overridden:
+        _record_overridden(change, host, operation, options.overridden)
+
+
+def _start_rejoin(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    if rejoins.of(change.db, host.id, change.at) is None:
+        raise Conflict(
+            f"the join of {host.hostname} cannot be retried: it did not fail within the last day, or "
+            "provd's temporary key was removed from the host; rebuild it"
+        )
+    change.fact(host.id, Fact.REJOIN_STARTED, f"retry from join started by {operation.started_by}")
+
+
+def _check(context: Context) -> None:
+    if context.ending is None:
+        context.services.keys.check(context)
+    if context.must_leave:
+        context.services.last_check.require_image(context)
+
+
+def _resume(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    if BOOTS[host.state] is Boots.INSTALLER:
+        hosts.arm(change.db, host.id, services.deadlines.installer_end(host, operation, change.at))
+
+
+def _complete(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    joined = join.JOIN.name in steps.done_since(change.db, host.id, boot.INSTALL.name)
+    result = "a member of the cluster" if joined else "ready, without a cluster"
+    host = change.fact(host.id, Fact.COMPLETED, f"{operation.hostname} is {result}")
+    created_cluster.finish(change.db, host.id)
+    rejoins.forget(change.db, host.id)
+    identities.update(change.db, host.id, HostIdentity.after_success)
+    member_machines.after_erasing(change.db, host, joined=joined)
+    inventory_outbox.put(change, services.config.infrastructure, host, operation)
+
+
+def _expect_machine(change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
+    trust = options.trust_first_machine
+    identities.update(
+        change.db, host.id, lambda known: known.before_rebuild(options.machine, trust_first=trust)
+    )
+    if trust:
+        change.note(
+            NewActivity(
+                event=Event.HOST_MACHINE_CONFIRMED,
+                message=f"{operation.started_by} trusts the first machine that answers as {host.mac}, "
+                "for this rebuild",
+                host_id=host.id,
+                operation_id=operation.id,
+            )
+        )
+
+
+def _keep_address(change: Change, host: Host, operation: Operation, address: StaticAddress) -> None:
+    hosts.set_options(change.db, host.id, evolve(host.options, address=address))
+    message = f"{host.hostname} keeps its address: {address.cidr} was saved as its option `address`"
+    change.note(
+        NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host.id, operation_id=operation.id)
+    )
+
+
+def _record_overridden(change: Change, host: Host, operation: Operation, checks: Sequence[Check]) -> None:
+    names = ", ".join(check.name for check in checks)
+    reasons = " ".join(check.message for check in checks)
+    change.note(
+        NewActivity(
+            event=Event.REBUILD_OVERRIDDEN,
+            message=f"{operation.started_by} overrode these checks: {names}. {reasons}",
+            level=Level.WARNING,
+            host_id=host.id,
+            operation_id=operation.id,
+        )
+    )
+
+
+def _choose_image(change: Change, host: Host, operation: Operation, product: Product) -> None:
+    """This operation installs the image that is the default now, even if the default changes."""
+    image = images.default(change.db, product)
+    if image is None:
+        raise Conflict(
+            f"there is no image to install: import an ISO of {product.label} with"
+            " `provd image import FILE.iso` or on the Images page"
+        )
+    operations.set_image(change.db, operation.id, image.id)
+    installer = installer_of(image)
+    if not memory.fits(installer, host.memory_mib):
+        change.note(
+            NewActivity(
+                event=Event.HOST_MEMORY_LOW,
+                message=f"{host.hostname} has {host.memory_mib} MiB of memory, but the installer of "
+                f"{image.release} needs {memory.memory_needed(installer)} MiB for a network boot",
+                level=Level.WARNING,
+                host_id=host.id,
+            )
+        )
+
+
+def _in_state(state: State, *taken: Step) -> Phase:
+    return Phase(state, MILESTONES[state].title, taken)
+
+
+def _unless_joined(step: Step) -> Step:
+    """A member must not restart, change its network or join again."""
+    return evolve(step, when=lambda it: step.when(it) and join.JOIN.name not in it.done)
+
+
+READY = Phase(State.READY, "Ready")
+
+REBUILD = Definition(
+    phases=[
+        Phase("turn", "Prepare to leave", PREPARE),
+        _in_state(State.PXE_READY, leave.LEAVE, boot.BOOT),
+        _in_state(State.PXE_BOOTED, leave.LEAVE_OFFLINE, boot.START_INSTALLER),
+        _in_state(State.INSTALLING, boot.INSTALL),
+        _in_state(State.INSTALLED, boot.START_SYSTEM),
+        _in_state(State.FIRST_BOOT, set_up.LOG_IN, *BEFORE_JOIN),
+        _in_state(State.JOINING, join.JOIN, *AFTER_JOIN),
+        READY,
+    ],
+    on_start=_start,
+    on_run=_check,
+    on_resume=_resume,
+    on_success=_complete,
+    on_failure=temporary_key.keep_for_retry,
+)
+
+REJOIN = evolve(
+    REBUILD,
+    phases=[
+        _in_state(State.FIRST_BOOT, set_up.LOG_IN, *map(_unless_joined, BEFORE_JOIN)),
+        _in_state(State.JOINING, _unless_joined(join.JOIN), *AFTER_JOIN),
+        READY,
+    ],
+    on_start=_start_rejoin,
+)

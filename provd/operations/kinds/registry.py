@@ -1,0 +1,16 @@
+"""All kinds of operations."""
+
+from collections.abc import Mapping
+
+from provd.domain.operations import Kind
+from provd.operations.kinds import rebuild, removal, repair
+from provd.operations.kinds.definition import Definition
+
+KINDS: Mapping[Kind, Definition] = {
+    Kind.REBUILD: rebuild.REBUILD,
+    Kind.REJOIN: rebuild.REJOIN,
+    Kind.DECOMMISSION: removal.DECOMMISSION,
+    Kind.WIPE: removal.WIPE,
+    Kind.PROFILE: repair.PROFILE,
+    Kind.REPAIR: repair.REPAIR,
+}

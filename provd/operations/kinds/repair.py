@@ -1,0 +1,76 @@
+"""Operations on a running member: one applies its whole profile again, one resolves its leftovers."""
+
+from attrs import evolve
+
+from provd.cluster.access import ClusterAccess
+from provd.domain.activity import Event, NewActivity
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.domain.operations import Operation, OperationOptions
+from provd.operations.kinds.definition import Definition, Phase
+from provd.operations.steps import ceph, guests, set_up, snapshot
+from provd.operations.steps.context import Services
+from provd.operations.steps.step import Step
+from provd.store import leftovers
+from provd.store.host_changes import Change
+
+SET_UP = (set_up.NETWORK, set_up.DATA_DISKS, set_up.PROFILE, ceph.START_CEPH, set_up.FINISH_PROFILE)
+
+REPAIRS = (*SET_UP, snapshot.COMPARE, ceph.END_NOOUT, guests.END_MAINTENANCE, guests.RETURN_GUESTS)
+"""The steps that can resolve a leftover on a running member, in order."""
+
+NEEDS_KEY = (
+    "provd can only log in to members of the cluster, with its own SSH key: set "
+    "credentials.cluster_ssh_key_file, or rebuild the host"
+)
+
+
+def why_no_repair(access: ClusterAccess, host: Host, owed: frozenset[str]) -> str:
+    """Empty: a repair can start."""
+    if not any(step.name in owed for step in REPAIRS):
+        return f"{host.hostname} has no leftover that provd can repair"
+    if host.state is State.FAILED:
+        first = "retry from join" if host.retry_until is not None else "rebuild it"
+        return f"{host.hostname} has failed: {first}, which also resolves this. If it works, mark it as ready"
+    return "" if access.joins(host) and access.credentials.key is not None else NEEDS_KEY
+
+
+def _start_profile(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    if host.state is not State.READY:
+        raise Conflict(f"{host.hostname} is {host.state}. A profile can only be applied to a ready host")
+    if not services.access.can_log_in(host):
+        raise Conflict(NEEDS_KEY)
+
+
+def _start_repair(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    if reason := why_no_repair(services.access, host, leftovers.steps(change.db, host.id)):
+        raise Conflict(reason)
+    message = f"repair started by {operation.started_by}"
+    change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
+
+
+def _if_owed(step: Step, name: str = "") -> Step:
+    return evolve(step, when=lambda it: (name or step.name) in it.owed)
+
+
+PROFILE = Definition(
+    phases=[Phase(State.READY, "Apply the profile", [set_up.LOG_IN, *SET_UP, set_up.CHECK_RESTART])],
+    on_start=_start_profile,
+)
+
+REPAIR = Definition(
+    phases=[
+        Phase(
+            State.READY,
+            "Repair",
+            [set_up.LOG_IN, *map(_if_owed, REPAIRS), _if_owed(set_up.CHECK_RESTART, set_up.PROFILE.name)],
+        )
+    ],
+    on_start=_start_repair,
+    strict=True,
+)

@@ -1,0 +1,34 @@
+"""When provd stops to track what an operation has left behind."""
+
+from provd.domain.activity import Event, NewActivity
+from provd.domain.errors import Conflict, NotFound
+from provd.domain.hosts import HostId
+from provd.domain.lifecycle import State
+from provd.operations.kinds.registry import KINDS
+from provd.store import hosts, leftovers, operations
+from provd.store.cluster import snapshots
+from provd.store.database import Db
+from provd.store.host_changes import Change
+
+RESTORING = frozenset(step.name for kind in KINDS.values() for step in kind.steps.values() if step.restores)
+
+
+def unpin_if_restored(db: Db, host_id: HostId) -> None:
+    """Let the next snapshot count, if the host works and has got everything back."""
+    works = any(host.state in (State.READY, State.REGISTERED) for host in hosts.some(db, [host_id]))
+    if works and not RESTORING & leftovers.steps(db, host_id):
+        snapshots.unpin(db, host_id)
+
+
+def dismiss(change: Change, host_id: HostId, step: str, by: str) -> None:
+    """An operator has resolved a leftover, or accepts it. Raises `Conflict` and `NotFound`."""
+    host = hosts.get(change.db, host_id)
+    if (busy := operations.busy(change.db, host)) is not None:
+        raise Conflict(busy)
+    found = {one.step: one.message for one in leftovers.of(change.db, host_id)}
+    if step not in found:
+        raise NotFound(f"{host.hostname} has no leftover {step!r}. It has: {', '.join(found) or 'none'}")
+    leftovers.resolve(change.db, host_id, step)
+    unpin_if_restored(change.db, host_id)
+    message = f"{by} dismissed a leftover: {found[step]}"
+    change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))

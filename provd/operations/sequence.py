@@ -1,0 +1,176 @@
+"""Runs the steps of an operation of any kind, and undoes them. `runner.py` decides when.
+
+The plan is saved when the operation starts. One transaction ends a step and starts the next, so after a
+restart of provd exactly one step runs again.
+"""
+
+from collections.abc import Sequence
+from functools import partial
+
+import trio
+from attrs import evolve, frozen
+
+from provd.domain.activity import Event, Level
+from provd.domain.errors import Incomplete, Reason, StoreUnavailable
+from provd.domain.hosts import Host
+from provd.domain.operations import Kind, Operation, OperationOptions, Outcome
+from provd.domain.steps import StepRow
+from provd.operations.kinds.registry import KINDS
+from provd.operations.leftovers import unpin_if_restored
+from provd.operations.runner import explain
+from provd.operations.steps.boot import INSTALL
+from provd.operations.steps.context import Context, Services
+from provd.operations.steps.step import Situation, Step, Undo
+from provd.operations.steps.temporary_key import can_retry
+from provd.operations.unrecorded import derive_rows
+from provd.progress.failures import RETRY
+from provd.store import hosts, leftovers, operations, steps
+from provd.store.cluster import departures, snapshots
+from provd.store.database import Db
+from provd.store.host_changes import Change
+
+
+@frozen(eq=False)
+class Sequencer:
+    services: Services
+
+    def plan(self, kind: Kind, host: Host, options: OperationOptions) -> list[StepRow]:
+        """The steps of an operation that would start now."""
+        situation = self.services.fleet.store.read(lambda db: self._situation(db, host, options))
+        return [row for row in KINDS[kind].plan(situation) if row.planned]
+
+    def rows(self, operation: Operation) -> list[StepRow]:
+        def read(db: Db) -> list[StepRow]:
+            return steps.of(db, operation.id) or [row for row in self._derive(db, operation) if row.planned]
+
+        return self.services.fleet.store.read(read)
+
+    def will_erase(self, operation: Operation) -> bool:
+        known = KINDS[operation.kind].steps
+        return any(known[row.name].erases for row in self.rows(operation) if row.outcome is None)
+
+    def cancel_effects(self, operation: Operation) -> list[str]:
+        """What `undo` would do now, and what would stay."""
+        context = self.services.context(operation)
+        return [sentence for step in self._to_undo(operation) for sentence in step.on_cancel(context)]
+
+    async def run(self, operation: Operation) -> Reason | None:
+        fleet, kind = self.services.fleet, KINDS[operation.kind]
+        await self._record(operation)
+        kind.on_run(self.services.context(operation))
+        while row := next((row for row in self.rows(operation) if row.started and not row.outcome), None):
+            step, context = kind.steps[row.name], self.services.context(operation)
+            try:
+                outcome, detail = Outcome.DONE, await step.do(context) or ""
+            except Incomplete as exc:
+                outcome, detail = Outcome.FAILED, str(exc)
+            await fleet.change(partial(_finish, context, step, outcome, detail))
+        if not (failed := fleet.store.read(lambda db: steps.not_done(db, operation.id))):
+            return None
+        cause = f"these steps did not succeed: {', '.join(row.title for row in failed)}"
+        if kind.strict:
+            raise Incomplete(cause)
+        return Reason(cause, evidence=[row.detail for row in failed if row.detail])
+
+    async def undo(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
+        """Undo all steps that have started, in reverse. Returns `reason` with what is left."""
+        await self._record(operation)
+        context, left = self.services.context(operation), []
+        for step in self._to_undo(operation):
+            if step.undo is not None and (problem := await _undo(context, step, step.undo)):
+                left.append(problem)
+        left += [
+            one.message for one in context.fleet.store.read(lambda db: leftovers.of(db, context.host_id))
+        ]
+        advice = [RETRY] if can_retry(context) else []
+        return evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, *advice])
+
+    def on_start(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
+        kind = KINDS[operation.kind]
+        rows = kind.plan(self._situation(change.db, host, options))
+        kind.on_start(self.services, change, host, operation, options)
+        steps.put(change.db, operation.id, rows)
+        steps.start_next(change.db, operation.id, change.at)
+
+    def on_resume(self, change: Change, host: Host) -> None:
+        operation = operations.active_on(change.db, host.id)
+        assert operation is not None, "it is this one"
+        KINDS[operation.kind].on_resume(self.services, change, host, operation)
+
+    def on_success(self, change: Change, operation: Operation) -> None:
+        assert operation.host_id is not None, "a host with an operation is not removed"
+        host = hosts.get(change.db, operation.host_id)
+        self.services.passwords.forget(operation.id)
+        for row in steps.not_done(change.db, operation.id):
+            if row.name not in leftovers.steps(change.db, host.id):
+                leftovers.put_failure(change.db, host.id, row.name, f"“{row.title}” was not completed.")
+        KINDS[operation.kind].on_success(self.services, change, host, operation)
+        unpin_if_restored(change.db, host.id)
+
+    def on_failure(self, change: Change, operation: Operation, host: Host, outcome: Outcome) -> None:
+        self.services.passwords.forget(operation.id)
+        decided = operations.get(change.db, operation.id)
+        KINDS[operation.kind].on_failure(self.services, change, host, decided)
+        unpin_if_restored(change.db, host.id)
+
+    def _to_undo(self, operation: Operation) -> Sequence[Step]:
+        known, first, last = KINDS[operation.kind].steps, [], []
+        for row in reversed(self.rows(operation)):
+            step = known[row.name]
+            if row.undone:
+                continue
+            if step.undo is not None and step.undo.always:
+                last.append(step)
+            elif row.started:
+                first.append(step)
+        return first + last
+
+    def _situation(self, db: Db, host: Host, options: OperationOptions) -> Situation:
+        return Situation(
+            options=options,
+            joins=self.services.access.joins(host, db),
+            pinned=snapshots.pinned(db, host.id) is not None,
+            owed=leftovers.steps(db, host.id),
+            done=steps.done_since(db, host.id, INSTALL.name),
+        )
+
+    def _derive(self, db: Db, operation: Operation) -> list[StepRow]:
+        return derive_rows(db, operations.get(db, operation.id), partial(self._situation, db))
+
+    async def _record(self, operation: Operation) -> None:
+        """Save the steps of an operation that an earlier release has started."""
+        fleet = self.services.fleet
+        if not fleet.store.read(lambda db: steps.of(db, operation.id)):
+            rows = fleet.store.read(lambda db: self._derive(db, operation))
+            await fleet.change(lambda change: steps.put(change.db, operation.id, rows))
+
+
+def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change: Change) -> None:
+    db, operation = change.db, context.operation
+    steps.end_current(db, operation.id, outcome, detail, change.at)
+    steps.start_next(db, operation.id, change.at)
+    if outcome is Outcome.DONE:
+        leftovers.resolve(db, context.host_id, step.name)
+    else:
+        leftovers.put_failure(db, context.host_id, step.name, f"“{step.title}” failed: {detail.rstrip('.')}.")
+    if step.commits is not None:
+        operations.decide(db, operation, Outcome.DONE, step.commits)
+        departures.release_lock(db, operation.id)
+
+
+async def _undo(context: Context, step: Step, undo: Undo) -> str | None:
+    """Returns what is left. No error keeps the other steps from being undone."""
+    try:
+        with trio.fail_after(undo.seconds):
+            left = await undo.do(context)
+    except StoreUnavailable:
+        raise
+    except Exception as exc:
+        cause = "no answer in time" if isinstance(exc, trio.TooSlowError) else explain(exc, context.operation)
+        left = f"“{step.title}” could not be undone: {cause}"
+        await context.report(Event.CLUSTER_UNDO, left, Level.WARNING)
+    if not left:
+        await context.fleet.change(
+            lambda change: steps.set_undone(change.db, context.operation.id, step.name)
+        )
+    return left

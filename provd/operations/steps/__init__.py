@@ -1,0 +1,1 @@
+"""The steps of operations, by subject. Each has its action, its undo and its sentences in one place."""

@@ -1,0 +1,39 @@
+"""Follows a machine from its network boot to the first contact of its new system.
+
+The machine's requests change the state of the host, and only that state decides what it boots.
+"""
+
+from attrs import evolve
+
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.domain.operations import Operation
+from provd.operations.steps.context import Context, Services
+from provd.operations.steps.step import Step
+from provd.progress.timeline import MILESTONES
+from provd.store.host_changes import Change
+
+
+def offer_installer(services: Services, change: Change, host: Host, operation: Operation) -> None:
+    message = f"rebuild started by {operation.started_by}: the installer will be offered to {host.mac}"
+    change.offer_installer(host.id, services.deadlines.installer_end(host, operation, change.at), message)
+
+
+async def _boot(context: Context) -> None:
+    with context.services.deadlines.deadline(context.host_id, State.PXE_READY):
+        if context.host.state is State.PXE_READY:
+            await context.services.network_start.run(context.host_id)
+        await context.fleet.reached(context.host_id, State.PXE_BOOTED)
+
+
+def _wait_while(name: str, state: State) -> Step:
+    async def wait(context: Context) -> None:
+        await context.services.deadlines.wait_while(context.host_id, state)
+
+    return Step(name=name, title=MILESTONES[state].title, do=wait)
+
+
+BOOT = Step(name="boot", title=MILESTONES[State.PXE_READY].title, do=_boot)
+START_INSTALLER = evolve(_wait_while("start_installer", State.PXE_BOOTED), erases=True)
+INSTALL = _wait_while("install", State.INSTALLING)
+START_SYSTEM = _wait_while("start_system", State.INSTALLED)

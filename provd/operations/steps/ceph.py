@@ -1,0 +1,149 @@
+"""Lets Ceph do without a member, and brings the member's services back."""
+
+from collections.abc import Iterator
+from functools import partial
+
+import trio
+
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.snapshot import CephServices
+from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed, SshFailed
+from provd.domain.lifecycle import ANSWERED
+from provd.operations.steps.context import Context
+from provd.operations.steps.step import Step, Undo
+from provd.profile import ceph
+from provd.profile.apply import take_steps
+from provd.profile.steps import ceph_step
+from provd.store.cluster import safeguards
+
+CHECK_SECONDS = 120.0
+
+
+async def _services(context: Context) -> CephServices:
+    """Snapshots of earlier releases have them only among their files."""
+    snapshot = context.snapshot
+    if snapshot is not None and snapshot.facts.ceph.release:
+        return snapshot.facts.ceph
+    old = await context.services.old_system.settings(context, snapshot)
+    return old.ceph if old is not None else CephServices()
+
+
+async def _stop(context: Context) -> str:
+    node, services = context.node, await _services(context)
+    await _after_other_ceph_nodes(context)
+    async with context.services.admin.open_node(node) as session:
+        osds = await ceph.until_safe(session.run, partial(context.report, Event.OPERATION_WAITS))
+        if osds and not services.release:
+            raise ProfileFailed(f"{node} has OSDs, but did not report its Ceph services")
+        await context.owe(START_CEPH.name, "Its Ceph services are stopped.")
+        await context.owe(END_NOOUT.name, "Ceph has `noout` set for it, and does not replace its data.")
+        await ceph.stop_ceph(session.run, osds)
+    await context.report(Event.PROFILE_APPLIED, f"Ceph runs without {node} and does not move its data")
+    return "its OSDs stay on their disks"
+
+
+async def _after_other_ceph_nodes(context: Context) -> None:
+    """One node at a time: while their OSDs still run, Ceph would agree to stop each of two."""
+    reported: list[str] = []
+    while True:
+        changed = context.fleet.change_signal.next()
+        others = context.fleet.store.read(lambda db: safeguards.earlier_ceph_nodes(db, context.operation.id))
+        if not others:
+            return
+        if others != reported:
+            reported = others
+            await context.report(Event.OPERATION_WAITS, f"waiting until Ceph has {', '.join(others)} back")
+        await changed.wait()
+
+
+async def ceph_obstacle(context: Context) -> str | None:
+    """Why Ceph no longer agrees. The member may have waited for quorum since its services stopped."""
+    if not context.has_done(STOP_CEPH.name):
+        return None
+    try:
+        with trio.fail_after(CHECK_SECONDS):
+            async with context.services.admin.open_node(context.node) as session:
+                await ceph.check_safe(session.run)
+    except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
+        return f"Ceph has not confirmed that it can do without {context.node}: {str(exc) or 'no answer'}"
+    return None
+
+
+async def _end_noout(context: Context) -> None:
+    if not context.owes(END_NOOUT.name):
+        return
+    try:
+        await context.services.admin.run(ceph.end_noout_command(context.node))
+    except ClusterFailed as exc:
+        message = f"run `ceph osd unset-group noout {context.node}` on a member: {exc}"
+        await context.report(Event.CLUSTER_UNDO, message, Level.WARNING)
+        raise Incomplete(message) from exc
+    await context.report(
+        Event.CLUSTER_UNDO, f"Ceph replaces the data of {context.node} if its OSDs stay away"
+    )
+
+
+async def _undo_stop(context: Context) -> str | None:
+    left = None
+    try:
+        await _end_noout(context)
+        await context.resolve(END_NOOUT.name)
+    except Incomplete as exc:
+        left = str(exc)
+    if not _can_restart(context):
+        return left
+    if daemons := (await _services(context)).daemons:
+        async with context.services.admin.open_node(context.node) as session:
+            await ceph.create_daemons(session.run, daemons)
+        message = f"{context.node} has its Ceph services again: {', '.join(daemons)}"
+        await context.report(Event.CLUSTER_UNDO, message)
+    # The OSDs of a half-restored system did not run before this operation either.
+    snapshot = context.snapshot
+    was_whole = snapshot is not None and snapshot.operation_id == context.operation.id
+    if was_whole and await context.services.leave.is_listed(context):
+        await context.resolve(START_CEPH.name)
+    return left
+
+
+def _can_restart(context: Context) -> bool:
+    return context.owes(START_CEPH.name) and not context.has_left and context.host.state not in ANSWERED
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    if context.owes(END_NOOUT.name):
+        yield (
+            f"provd clears `noout` for {context.node}. If its OSDs do not come back, Ceph copies their data "
+            "to other OSDs."
+        )
+    if _can_restart(context):
+        yield f"provd creates the Ceph monitor and manager of {context.node} again."
+
+
+async def _start(context: Context) -> str:
+    services = await _services(context)
+    if not services.release:
+        await _end_noout(context)
+        result = "the old system reported no Ceph services"
+    else:
+        step = ceph_step(context.services.profiles.of(context.host), services)
+        result = await take_steps(context, context.run, [step])
+    await context.resolve(END_NOOUT.name)
+    return result
+
+
+STOP_CEPH = Step(
+    name="stop_ceph",
+    title="Stop its Ceph services",
+    do=_stop,
+    when=lambda it: it.options.safeguards.ceph,
+    undo=Undo(_undo_stop, 30),
+    on_cancel=_on_cancel,
+)
+START_CEPH = Step(
+    name="start_ceph",
+    title="Start its Ceph services",
+    do=_start,
+    when=lambda it: it.joins and (it.options.safeguards.ceph or "start_ceph" in it.owed),
+    restores=True,
+)
+END_NOOUT = Step(name="end_noout", title="Clear noout in Ceph", do=_end_noout)

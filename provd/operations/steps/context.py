@@ -1,0 +1,120 @@
+"""What a step works with."""
+
+from collections.abc import Awaitable, Callable
+
+import trio
+from attrs import evolve, field, frozen
+
+from provd.cluster.access import ClusterAccess
+from provd.cluster.changes import ClusterAdmin
+from provd.cluster.create.create import ClusterCreation
+from provd.cluster.credentials.passwords import ClusterPasswords
+from provd.cluster.join.join import ClusterJoin
+from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.operation_context import OperationContext
+from provd.cluster.ssh.host import RECONNECT_SECONDS, HostSsh
+from provd.cluster.ssh.temporary_key import TemporaryKeys
+from provd.config.provisioning import Config
+from provd.domain.errors import HostKeyMismatch, SshFailed
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.domain.operations import Operation, Outcome
+from provd.operations.network_start import NetworkStart
+from provd.operations.wipe import DiskWipe
+from provd.preflight.last_check import LastCheck
+from provd.preflight.protection import Protection
+from provd.profile.apply import HostProfiles
+from provd.profile.old_system import OldSystem
+from provd.progress.deadlines import HostDeadlines
+from provd.store import leftovers, operations, steps
+from provd.store.host_changes import Fleet
+from provd.system.ssh import AuthRefused, Completed
+
+INSTALLED = (State.FIRST_BOOT, State.JOINING)
+"""The new system runs, and has got the temporary SSH key."""
+
+
+@frozen(kw_only=True, eq=False)
+class Services:
+    """The parts of the daemon that steps use."""
+
+    config: Config
+    fleet: Fleet
+    access: ClusterAccess
+    admin: ClusterAdmin
+    keys: TemporaryKeys
+    passwords: ClusterPasswords
+    protection: Protection
+    network_start: NetworkStart
+    deadlines: HostDeadlines
+    leave: ClusterLeave
+    join: ClusterJoin
+    create: ClusterCreation
+    profiles: HostProfiles
+    old_system: OldSystem
+    last_check: LastCheck
+    disk_wipe: DiskWipe
+    remove_from_inventory: Callable[[Host], Awaitable[str]]
+    """Returns what to report. Raises `InventoryFailed`."""
+
+    def context(self, operation: Operation) -> "Context":
+        password = self.passwords.of(operation.id)
+        return Context(fleet=self.fleet, operation=operation, password=password, services=self)
+
+
+@frozen(kw_only=True)
+class Context(OperationContext):
+    services: Services = field(repr=False)
+
+    async def with_password(self) -> "Context":
+        """Wait until provd can change the cluster: after a restart, an operator may have to help."""
+        return evolve(self, password=(await self.services.passwords.add_to(self)).password)
+
+    @property
+    def ending(self) -> Outcome | None:
+        """The outcome of the operation, if that is decided."""
+        return self.fleet.store.read(lambda db: operations.get(db, self.operation.id)).ending
+
+    def has_done(self, step: str) -> bool:
+        rows = self.fleet.store.read(lambda db: steps.of(db, self.operation.id))
+        return any(row.name == step and row.outcome is Outcome.DONE for row in rows)
+
+    async def include(self, *names: str) -> None:
+        """Add later steps to the plan, if this kind of operation has them."""
+        await self.fleet.change(lambda change: steps.include(change.db, self.operation.id, *names))
+
+    def owes(self, step: str) -> bool:
+        """Whether the host has a leftover that this step resolves."""
+        return step in self.fleet.store.read(lambda db: leftovers.steps(db, self.host_id))
+
+    async def owe(self, step: str, message: str) -> None:
+        """Show `message` on the host until `step` has succeeded. Call this before making the change."""
+        await self.fleet.change(lambda change: leftovers.put(change.db, self.host_id, step, message))
+
+    async def resolve(self, step: str) -> None:
+        await self.fleet.change(lambda change: leftovers.resolve(change.db, self.host_id, step))
+
+    @property
+    def ssh(self) -> HostSsh:
+        """SSH to the new system with the temporary key."""
+        return self.services.keys.ssh(self)
+
+    @property
+    def has_temporary_key(self) -> bool:
+        return self.host.state in INSTALLED and self.ending is not Outcome.DONE
+
+    async def run(self, command: str, stdin: bytes = b"") -> Completed:
+        """Run a command on the host, and again if the connection is lost. The caller sets the deadline.
+
+        It uses the temporary key while the new system has it, and provd's key for the cluster otherwise.
+        """
+        if self.has_temporary_key:
+            return await self.ssh.run_command(self, command, stdin)
+        while True:
+            try:
+                async with self.services.admin.open_node(self.node) as session:
+                    return await session.run(command, stdin)
+            except (AuthRefused, HostKeyMismatch):
+                raise
+            except SshFailed:
+                await trio.sleep(RECONNECT_SECONDS)

@@ -1,0 +1,94 @@
+"""Empties a member, and brings its guests back."""
+
+from collections.abc import Iterator
+
+from provd.cluster.leave.guests import GuestMigration
+from provd.domain.activity import Event, Level
+from provd.domain.errors import ClusterFailed, Incomplete
+from provd.domain.operations import Guests
+from provd.operations.steps.context import Context
+from provd.operations.steps.step import Situation, Step, Undo
+from provd.store import leftovers
+
+
+def _drains(it: Situation) -> bool:
+    return it.is_member and it.options.drain
+
+
+def _moves(it: Situation) -> bool:
+    return _drains(it) and it.options.guests is not Guests.STAY
+
+
+async def _start_maintenance(context: Context) -> None:
+    if not context.owes(END_MAINTENANCE.name):
+        services = await context.services.admin.services_on(context.node, context.password)
+        moving = ", ".join(service.sid for service in services if not service.stays)
+        effect = f", so HA keeps {moving} on other members" if moving else ""
+        await context.owe(END_MAINTENANCE.name, f"It is in HA maintenance{effect}.")
+    await context.services.leave.drain(context)
+
+
+async def _end_maintenance(context: Context) -> None:
+    """HA maintenance outlives a restart (pve-docs, ha-manager.adoc), and a rebuild under one name."""
+    node = context.node
+    try:
+        await context.services.admin.set_maintenance(node, on=False)
+    except ClusterFailed as exc:
+        command = f"ha-manager crm-command node-maintenance disable {node}"
+        message = f"{node} is still in HA maintenance ({exc}): run `{command}`"
+        await context.report(Event.MAINTENANCE_REMAINS, message, Level.WARNING)
+        raise Incomplete(message) from exc
+    await context.report(Event.MAINTENANCE_ENDED, f"HA maintenance of {node} has ended")
+
+
+async def _undo_maintenance(context: Context) -> None:
+    """HA accepts no command for a node that has left."""
+    if context.owes(END_MAINTENANCE.name) and await context.services.leave.is_listed(context):
+        await _end_maintenance(context)
+        await context.resolve(END_MAINTENANCE.name)
+
+
+def _maintenance_on_cancel(context: Context) -> Iterator[str]:
+    if context.has_left:
+        yield f"{context.node} stays in HA maintenance, and its services stay on other members."
+    else:
+        yield f"provd ends the HA maintenance of {context.node}: HA may move services back to it."
+
+
+async def _move(context: Context) -> None:
+    await GuestMigration(context.services.admin).move_away(context)
+
+
+def _guests_on_cancel(context: Context) -> Iterator[str]:
+    for one in context.fleet.store.read(lambda db: leftovers.of(db, context.host_id)):
+        if one.step == RETURN_GUESTS.name:
+            yield f"{one.message} They stay there until you repair or rebuild {context.node}."
+
+
+async def _return(context: Context) -> None:
+    await GuestMigration(context.services.admin).move_back(context)
+
+
+START_MAINTENANCE = Step(
+    name="start_maintenance",
+    title="Start HA maintenance",
+    do=_start_maintenance,
+    when=_drains,
+    undo=Undo(_undo_maintenance, 15),
+    on_cancel=_maintenance_on_cancel,
+)
+MOVE_GUESTS = Step(
+    name="move_guests", title="Move its guests away", do=_move, when=_moves, on_cancel=_guests_on_cancel
+)
+END_MAINTENANCE = Step(
+    name="end_maintenance",
+    title="End HA maintenance",
+    do=_end_maintenance,
+    when=lambda it: it.joins and (_drains(it) or "end_maintenance" in it.owed),
+)
+RETURN_GUESTS = Step(
+    name=leftovers.RETURN_GUESTS,
+    title="Move its guests back",
+    do=_return,
+    when=lambda it: it.joins and (_moves(it) or leftovers.RETURN_GUESTS in it.owed),
+)

@@ -1,0 +1,148 @@
+"""Lets a new system into the cluster, one host at a time. The first host of a new cluster creates it."""
+
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from datetime import timedelta
+
+import trio
+
+from provd.cluster.create.create import ClusterCreation
+from provd.cluster.join import commands
+from provd.cluster.join.join import REMOVAL_SECONDS, ClusterJoin
+from provd.cluster.ssh.temporary_key import KEY_LIVES
+from provd.config.provisioning import NewMachines
+from provd.domain.activity import Event
+from provd.domain.errors import ClusterFailed, DeadlinePassed, JoinFailed, ProvdError
+from provd.domain.lifecycle import State
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import duration
+from provd.operations.steps.context import Context
+from provd.operations.steps.guests import END_MAINTENANCE
+from provd.operations.steps.step import Step, Undo
+from provd.store import activity
+from provd.store.database import now
+from provd.store.machines import identities
+from provd.system.ssh import AuthRefused
+
+JOIN_TIME = timedelta(hours=4)
+"""The end of the temporary SSH key's lifetime, which is kept for the join. An operator has to confirm the
+machine before."""
+
+HOST_SECONDS = 10.0
+"""Time limit for undoing something on the host. To undo a join takes 3 s."""
+
+
+async def _confirm(context: Context) -> None:
+    """Anyone can have the host's MAC address, and the next steps let the machine into the cluster."""
+    fleet, host_id = context.fleet, context.host_id
+    identity = fleet.store.read(lambda db: identities.get(db, host_id))
+    if identity.established or context.services.config.identity is not NewMachines.CONFIRM:
+        return
+    if identity.undecided is not None:
+        await context.report(
+            Event.HOST_MACHINE_NEW,
+            f"waiting for confirmation of this machine: {identity.undecided.described}. Confirm it on "
+            "the dashboard, or with `provd machine confirm`. A rebuild with `trust_first_machine` does "
+            "not wait here",
+        )
+    left = (context.services.keys.expiry(context) or now()) - JOIN_TIME - now()
+    with trio.move_on_after(max(0.0, left.total_seconds())):
+        await fleet.found(host_id, lambda db: identities.get(db, host_id).established or None)
+        return
+    raise DeadlinePassed(
+        f"Nobody confirmed the machine within {duration((KEY_LIVES - JOIN_TIME).total_seconds())}.",
+        advice=["Rebuild the host and confirm the machine, or enter its serial number at registration."],
+    )
+
+
+def _joiner(context: Context) -> ClusterCreation | ClusterJoin:
+    services = context.services
+    if not services.access.joins(context.host):
+        raise JoinFailed(f"{context.operation.hostname} is no longer configured to join a cluster")
+    return services.create if services.access.creates(context.host) else services.join
+
+
+async def _wait_for_turn(context: Context) -> None:
+    await _joiner(context).acquire_lock(await context.with_password())
+
+
+async def _join(context: Context) -> None:
+    context = await context.with_password()
+    services, joiner = context.services, _joiner(context)
+    await joiner.acquire_lock(context)  # It has the lock, unless an earlier release began this join.
+    with join_deadline(context):
+        await joiner.run(context, context.ssh, await services.profiles.links(context, context.ssh))
+
+
+async def _finish(context: Context) -> None:
+    """The host deletes what could undo its join, so the join must be recorded before."""
+    services = context.services
+    if services.access.creates(context.host):
+        return
+    with join_deadline(context), suppress(AuthRefused):  # See `ClusterJoin.run`.
+        await context.run(commands.finish_command(context.operation.hostname))
+    with suppress(ClusterFailed):  # A removed node with this name may have been in maintenance.
+        if await services.admin.is_in_maintenance(context.node, context.password):
+            await context.include(END_MAINTENANCE.name)
+
+
+@contextmanager
+def join_deadline(context: Context) -> Iterator[None]:
+    """A timeout names what provd saw last."""
+    try:
+        with context.services.deadlines.deadline(context.host_id, State.JOINING):
+            yield
+    except DeadlinePassed as exc:
+        last = context.fleet.store.read(lambda db: activity.seen_last(db, context.operation.id))
+        seen = [f"seen last: {line.message}" for line in last]
+        raise DeadlinePassed(exc.reason.cause, evidence=seen, advice=exc.reason.advice) from exc
+
+
+async def _undo(context: Context) -> str:
+    hostname, left = context.operation.hostname, []
+    if context.has_done(JOIN.name):
+        return f"{hostname} has joined, and stays a member of the cluster"
+    if problem := await run_once(context, commands.undo_command()):
+        left.append(
+            f"the join could not be undone on {hostname}, which may still have the cluster's key in "
+            f"/etc/corosync/authkey: {problem}"
+        )
+    if not context.services.access.creates(context.host):
+        left.append(await context.services.join.remove_entry(context))
+    return ". ".join(filter(None, left))
+
+
+async def run_once(context: Context, command: str) -> str:
+    """Run a command of a clean-up on the new system. Returns why it failed."""
+    try:
+        with trio.fail_after(HOST_SECONDS):
+            async with context.ssh.open() as session:
+                done = await session.run(command)
+    except (ProvdError, trio.TooSlowError) as exc:
+        return str(exc) or "it does not answer"
+    return (one_line(done.stderr) or f"exit status {done.exit_status}") if done.exit_status else ""
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    host = context.operation.hostname
+    if context.has_done(JOIN.name):
+        yield f"{host} stays a member of the cluster."
+    elif context.membership.keep_entry:
+        yield f"The cluster keeps the entry of {context.node} as an offline member."
+    else:
+        yield f"provd removes {host} from the cluster again. If that is impossible, the log has the commands."
+
+
+CONFIRM = Step(name="confirm", title="Verify the machine's identity", do=_confirm, when=lambda it: it.joins)
+WAIT_TO_JOIN = Step(
+    name="wait_to_join", title="Wait until the cluster is ready", do=_wait_for_turn, when=CONFIRM.when
+)
+JOIN = Step(
+    name="join",
+    title="Join the cluster",
+    do=_join,
+    when=CONFIRM.when,
+    undo=Undo(_undo, HOST_SECONDS + REMOVAL_SECONDS + 2),
+    on_cancel=_on_cancel,
+)
+FINISH_JOIN = Step(name="finish_join", title="Clean up after the join", do=_finish, when=CONFIRM.when)

@@ -1,0 +1,97 @@
+"""Takes a member out of its cluster: for a rebuild, or for good."""
+
+from collections.abc import Iterator
+
+from attrs import evolve
+
+from provd.domain.activity import Event, Level
+from provd.domain.errors import Incomplete, InventoryFailed
+from provd.domain.lifecycle import State
+from provd.domain.operations import Stage
+from provd.operations.steps.boot import offer_installer
+from provd.operations.steps.ceph import ceph_obstacle
+from provd.operations.steps.context import Context
+from provd.operations.steps.step import Step, Undo
+
+
+async def _release(context: Context) -> None:
+    await context.services.leave.acquire_lock(await context.with_password())
+
+
+async def _release_for_rebuild(context: Context) -> None:
+    """One transaction takes the membership lock and offers the installer."""
+    services, host = context.services, context.host
+    await services.leave.acquire_lock(
+        await context.with_password(),
+        lambda change: offer_installer(services, change, host, context.operation),
+        [lambda _: ceph_obstacle(context), services.last_check.run],
+    )
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    departure, node = context.departure, context.node
+    if departure is None or departure.stage is Stage.ASKED or context.host.state is State.JOINING:
+        return
+    if departure.stage is Stage.LEFT:
+        kept = f"The cluster keeps the entry of {node} as an offline member."
+        yield kept if departure.keep_entry else f"{node} has left the cluster and stays removed."
+        return
+    if not departure.keep_entry:
+        yield f"{node} may have left the cluster already: see the log."
+    if departure.keep_entry or context.services.admin.key is None:
+        yield f"If the cluster still lists {node}, its old system is a member again when it boots."
+    else:
+        yield f"If the cluster still lists {node}, provd restarts its cluster services."
+
+
+async def _leave(context: Context) -> str:
+    if context.must_leave and context.host.state is State.PXE_READY:
+        await context.services.leave.leave_and_restart(await context.with_password())
+    return "postponed until it is offline" if context.must_leave else ""
+
+
+async def _leave_offline(context: Context) -> None:
+    if context.must_leave:
+        await context.services.leave.leave_when_offline(await context.with_password())
+
+
+async def _leave_for_good(context: Context) -> None:
+    await context.services.leave.leave_for_good(await context.with_password())
+
+
+async def _leave_ha_rules(context: Context) -> None:
+    await context.services.leave.remove_from_ha_rules(await context.with_password())
+
+
+async def _leave_inventory(context: Context) -> str:
+    try:
+        result = await context.services.remove_from_inventory(context.host)
+    except InventoryFailed as exc:
+        message = f"could not remove {context.operation.hostname} from the inventory. Remove it there: {exc}"
+        await context.report(Event.INVENTORY_REMAINS, message, Level.WARNING)
+        raise Incomplete(message) from exc
+    await context.report(Event.INVENTORY_REMOVED, result)
+    return result
+
+
+RELEASE = Step(
+    name="release",
+    title="Wait until the cluster can do without it",
+    do=_release,
+    when=lambda it: it.is_member,
+    undo=Undo(lambda context: context.services.leave.undo(context), 30),
+    on_cancel=_on_cancel,
+)
+RELEASE_FOR_REBUILD = evolve(RELEASE, do=_release_for_rebuild)
+LEAVE = Step(name="leave", title="Leave the cluster and restart", do=_leave, when=RELEASE.when)
+LEAVE_OFFLINE = Step(
+    name="leave_offline", title="Make sure that it has left", do=_leave_offline, when=RELEASE.when
+)
+LEAVE_FOR_GOOD = Step(name="leave_for_good", title="Leave the cluster", do=_leave_for_good, when=RELEASE.when)
+LEAVE_HA_RULES = Step(
+    name="leave_ha_rules",
+    title="Remove from HA rules",
+    do=_leave_ha_rules,
+    when=lambda it: it.is_member or RELEASE.name in it.done,
+)
+LEAVE_INVENTORY = Step(name="leave_inventory", title="Remove from the inventory", do=_leave_inventory)

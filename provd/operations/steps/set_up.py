@@ -1,0 +1,103 @@
+"""Sets up a system as its profile and its snapshot describe. Each step changes only what differs."""
+
+from functools import partial
+
+import trio
+from attrs import evolve
+
+from provd.cluster.leave.rules import why_not_without
+from provd.cluster.ssh.shell import shell
+from provd.domain.activity import Event, Level
+from provd.domain.errors import DeadlinePassed
+from provd.domain.lifecycle import State
+from provd.installer import first_boot
+from provd.operations.steps.context import Context
+from provd.operations.steps.step import Step
+from provd.profile import steps as profile_steps
+from provd.profile.apply import take_steps
+from provd.profile.network import check_network
+from provd.store.cluster import departures
+
+ANSWER_SECONDS = 60.0
+
+RESTART_WANTED = """\
+[ ! -e "${PROVD_ROOT:-}/run/provd-restart-wanted" ] || echo yes
+"""
+
+
+async def _log_in(context: Context) -> None:
+    """The time limits of the following steps begin when the host answers."""
+    if context.has_temporary_key:
+        with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
+            await context.run("true")
+    else:
+        await context.services.admin.cluster(None)  # This finds the member's address.
+        await _ask_member(context, "true")
+
+
+async def _ask_member(context: Context, command: str) -> str:
+    with trio.move_on_after(ANSWER_SECONDS):
+        return (await context.run(command)).stdout
+    raise DeadlinePassed(
+        f"provd cannot log in to {context.node} over SSH.",
+        advice=["Check that it is running: `provd cluster check`."],
+    )
+
+
+async def cluster_needs_network(context: Context) -> bool:
+    """HA resets nodes without quorum after a minute, but a wrong network is only undone after 90 s."""
+    admin = context.services.admin
+    cluster = await admin.cluster(None)
+    changing = context.fleet.store.read(lambda db: departures.changing(db, except_for=context.operation.id))
+    # A single member keeps its quorum, and there is no other one to ask.
+    return len(cluster.nodes) > 1 and (
+        why_not_without(cluster, context.node, changing, can_lower_expected=False) is not None
+        or bool(await admin.services_on(context.node, None))
+    )
+
+
+async def _network(context: Context) -> str:
+    interfaces = context.services.profiles.of(context.host).network
+    if interfaces is None:
+        return "its profile has none"
+    step = profile_steps.network_step(interfaces)
+    if not context.has_temporary_key and await cluster_needs_network(context):
+        step = evolve(step, take=partial(check_network, interfaces=interfaces))
+    return await take_steps(context, context.run, [step])
+
+
+async def _data_disks(context: Context) -> str:
+    old = await context.services.old_system.settings(context, context.snapshot)
+    return await take_steps(context, context.run, [profile_steps.data_disks_step(old)])
+
+
+async def _profile(state: State, context: Context) -> str:
+    steps = profile_steps.steps_of(context.services.profiles.of(context.host))
+    return await take_steps(context, context.run, [step for step in steps if step.state is state])
+
+
+async def _restart(context: Context) -> None:
+    with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
+        await first_boot.restart_if_needed(context, context.ssh)
+
+
+async def _check_restart(context: Context) -> str:
+    if not await _ask_member(context, shell(RESTART_WANTED)):
+        return "none is needed"
+    message = f"restart {context.node} to apply the changes to its kernel"
+    await context.report(Event.PROFILE_APPLIED, message, Level.WARNING)
+    return message
+
+
+LOG_IN = Step(name="log_in", title="Log in over SSH", do=_log_in)
+# These are always planned, because the operator can change the profile while the machine is installed.
+NETWORK = Step(name="network", title="Set up the network", do=_network)
+DATA_DISKS = Step(name="data_disks", title="Import its data disks", do=_data_disks, restores=True)
+PROFILE = Step(name="profile", title="Apply the profile", do=partial(_profile, State.FIRST_BOOT))
+FINISH_PROFILE = Step(
+    name="finish_profile",
+    title="Add storage and certificate",
+    do=partial(_profile, State.JOINING),
+)
+RESTART = Step(name="restart", title="Restart if the kernel needs it", do=_restart)
+CHECK_RESTART = Step(name="check_restart", title="Check whether it needs a restart", do=_check_restart)

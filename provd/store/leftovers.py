@@ -1,0 +1,75 @@
+"""What operations have left behind on hosts, by the name of the step that resolves it.
+
+A step saves a leftover before it changes anything, so that no crash can lose it.
+"""
+
+from collections.abc import Mapping
+
+from provd.domain.hosts import HostId
+from provd.domain.steps import Leftover
+from provd.store.database import Db
+
+RETURN_GUESTS = "return_guests"
+
+
+def put(db: Db, host_id: HostId, step: str, message: str) -> None:
+    db.execute(
+        """INSERT INTO leftovers (host_id, step, message) VALUES (?, ?, ?)
+           ON CONFLICT DO UPDATE SET message = excluded.message""",
+        (host_id, step, message),
+    )
+
+
+def put_failure(db: Db, host_id: HostId, step: str, failure: str) -> None:
+    db.execute(
+        """INSERT INTO leftovers (host_id, step, failure) VALUES (?, ?, ?)
+           ON CONFLICT DO UPDATE SET failure = excluded.failure""",
+        (host_id, step, failure),
+    )
+
+
+def resolve(db: Db, host_id: HostId, step: str) -> None:
+    db.execute("DELETE FROM leftovers WHERE host_id = ? AND step = ?", (host_id, step))
+    if step == RETURN_GUESTS:
+        db.execute("DELETE FROM guests_away WHERE host_id = ?", (host_id,))
+
+
+def of(db: Db, host_id: HostId) -> list[Leftover]:
+    rows = db.execute("SELECT * FROM leftovers WHERE host_id = ? ORDER BY rowid", (host_id,))
+    return [Leftover(step=row["step"], message=f"{row['message']} {row['failure']}".strip()) for row in rows]
+
+
+def steps(db: Db, host_id: HostId) -> frozenset[str]:
+    return frozenset(one.step for one in of(db, host_id))
+
+
+def hosts(db: Db) -> frozenset[HostId]:
+    return frozenset(HostId(row["host_id"]) for row in db.execute("SELECT host_id FROM leftovers"))
+
+
+def put_guest(db: Db, host_id: HostId, vmid: int, node: str, *, may_restart: bool) -> None:
+    """A guest of the host is on `node`. Empty: its migration has not ended."""
+    db.execute("INSERT OR REPLACE INTO guests_away VALUES (?, ?, ?, ?)", (host_id, vmid, node, may_restart))
+    _describe_guests(db, host_id)
+
+
+def forget_guest(db: Db, host_id: HostId, vmid: int) -> None:
+    db.execute("DELETE FROM guests_away WHERE host_id = ? AND vmid = ?", (host_id, vmid))
+    _describe_guests(db, host_id)
+
+
+def guests(db: Db, host_id: HostId) -> Mapping[int, bool]:
+    """Those that provd has moved away from the host, and whether each may restart to move."""
+    rows = db.execute("SELECT * FROM guests_away WHERE host_id = ?", (host_id,))
+    return {row["vmid"]: bool(row["may_restart"]) for row in rows}
+
+
+def _describe_guests(db: Db, host_id: HostId) -> None:
+    places = ", ".join(
+        f"{row['vmid']} on {row['node']}" if row["node"] else f"possibly {row['vmid']}"
+        for row in db.execute("SELECT * FROM guests_away WHERE host_id = ? ORDER BY vmid", (host_id,))
+    )
+    if places:
+        put(db, host_id, RETURN_GUESTS, f"Its guests are on other members: {places}.")
+    else:
+        resolve(db, host_id, RETURN_GUESTS)

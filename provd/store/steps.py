@@ -1,0 +1,85 @@
+"""The steps of operations. The first planned step without an outcome is the one that runs."""
+
+from collections.abc import Iterable
+from datetime import datetime
+
+from provd.domain.hosts import HostId, OperationId
+from provd.domain.operations import Outcome
+from provd.domain.steps import StepRow
+from provd.store.database import Db, optional_moment, timestamp
+
+
+def put(db: Db, operation_id: OperationId, rows: Iterable[StepRow]) -> None:
+    for position, row in enumerate(rows):
+        times = [timestamp(one) if one else None for one in (row.started_at, row.ended_at)]
+        db.execute(
+            """INSERT INTO steps
+                      (operation_id, position, name, title, phase, planned, outcome, started_at, ended_at)
+               VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)""",
+            (operation_id, position, row.name, row.title, row.phase, row.planned, row.outcome, *times),
+        )
+
+
+def include(db: Db, operation_id: OperationId, *names: str) -> None:
+    """Add later steps to the plan, if this kind of operation has them."""
+    db.executemany(
+        "UPDATE steps SET planned = 1 WHERE operation_id = ? AND name = ?",
+        [(operation_id, name) for name in names],
+    )
+
+
+def start_next(db: Db, operation_id: OperationId, at: datetime) -> None:
+    db.execute(
+        """UPDATE steps SET started_at = ?2, line = (SELECT max(id) FROM activity WHERE operation_id = ?1)
+            WHERE operation_id = ?1 AND started_at IS NULL AND position =
+                  (SELECT min(position) FROM steps
+                    WHERE operation_id = ?1 AND planned AND outcome IS NULL)""",
+        (operation_id, timestamp(at)),
+    )
+
+
+def end_current(db: Db, operation_id: OperationId, outcome: Outcome, detail: str, at: datetime) -> None:
+    """No-op if no step runs."""
+    db.execute(
+        """UPDATE steps SET outcome = ?, detail = ?, ended_at = ?
+            WHERE operation_id = ? AND started_at IS NOT NULL AND outcome IS NULL""",
+        (outcome, detail, timestamp(at), operation_id),
+    )
+
+
+def set_undone(db: Db, operation_id: OperationId, name: str) -> None:
+    db.execute("UPDATE steps SET undone = 1 WHERE operation_id = ? AND name = ?", (operation_id, name))
+
+
+def of(db: Db, operation_id: OperationId) -> list[StepRow]:
+    """The planned steps, in order."""
+    query = "SELECT * FROM steps WHERE operation_id = ? AND planned ORDER BY position"
+    return [
+        StepRow(
+            name=row["name"],
+            title=row["title"],
+            phase=row["phase"],
+            started_at=optional_moment(row["started_at"]),
+            ended_at=optional_moment(row["ended_at"]),
+            outcome=Outcome(row["outcome"]) if row["outcome"] else None,
+            detail=row["detail"],
+            line=row["line"],
+            undone=bool(row["undone"]),
+        )
+        for row in db.execute(query, (operation_id,))
+    ]
+
+
+def not_done(db: Db, operation_id: OperationId) -> list[StepRow]:
+    return [row for row in of(db, operation_id) if row.outcome is not Outcome.DONE]
+
+
+def done_since(db: Db, host_id: HostId, name: str) -> frozenset[str]:
+    """The steps that have succeeded on a host, from the last operation that planned the step `name` on."""
+    rows = db.execute(
+        """WITH own AS (SELECT steps.* FROM steps JOIN operations ON id = operation_id WHERE host_id = ?)
+           SELECT name FROM own WHERE outcome = 'done' AND operation_id >=
+                  (SELECT coalesce(max(operation_id), 0) FROM own WHERE name = ? AND planned)""",
+        (host_id, name),
+    )
+    return frozenset(row["name"] for row in rows)
