@@ -1,0 +1,189 @@
+"""For each kind of operation, a host that needs all its steps, and an operator who follows provd's advice."""
+
+import trio
+
+from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.machine import data_disks
+from deploy.lab.machine.hardware import gpu_node
+from deploy.lab.machine.machine import Phase
+from provd.domain.operations import Kind
+from provd.operations.kinds.repair import REPAIRS
+from timeouts import TIMEOUT
+
+NAME, HOST, NODEID = "pve3", "/api/hosts/1", 9
+DISKS = gpu_node("02:00:00:00:02:03", "127.0.0.1").disks
+
+
+class Scenario:
+    """A running member with guests. `prepare` makes its kind of operation possible, `start` starts one."""
+
+    def __init__(self, world):
+        self.world = world
+        self.faults = world.lab.directory / "faults"
+        self.faults.mkdir()
+
+    async def set_up(self):
+        world = self.world
+        self.machine = world.member_machine(3, disks=DISKS)
+        self.fill_disks()
+        await world.register_member(self.machine)
+        await world.power_on_member(self.machine)
+        with world.cluster.edit() as state:
+            state.nodes[NAME].nodeid = NODEID
+            state.ha_resources.append(HaResource(sid="vm:100", node=NAME))
+            state.guests += [Guest(vmid=100, node=NAME), Guest(vmid=101, node=NAME)]
+
+    def fill_disks(self):
+        self.data = {}
+
+    async def prepare(self):
+        """Most kinds can start at any time."""
+
+    async def assist(self):
+        """Do what the running operation needs from an operator."""
+
+    def break_step(self, name, fault, moment="before"):
+        (self.faults / name).write_text(f"{fault} {moment}")
+
+    @property
+    def running(self):
+        """The ID of the running operation."""
+        return self.world.rows("SELECT max(id) FROM operations WHERE outcome IS NULL")[0][0]
+
+    async def wait(self, step=None):
+        """Until the fault of `step` has happened, or the operation has ended."""
+        with trio.fail_after(TIMEOUT):
+            while self.running and (step is None or (self.faults / step).exists()):
+                await self.assist()
+                await trio.sleep(0.2)
+
+    async def host(self):
+        return await self.world.call("GET", HOST)
+
+    async def leftovers(self):
+        found = await self.world.call("GET", f"{HOST}/leftovers")
+        return {one["step"]: one["message"] for one in found["leftovers"]}
+
+    async def post(self, action, body=None):
+        await self.world.call("POST", f"{HOST}/{action}", body, expect=202)
+
+
+class Rebuild(Scenario):
+    """The member also runs Ceph, and has a ZFS pool."""
+
+    def fill_disks(self):
+        self.data = {
+            "sda": data_disks.write_data(self.machine, "sda", data_disks.Kind.ZFS, "tank"),
+            "sdb": data_disks.write_data(self.machine, "sdb", data_disks.Kind.OSD, "ceph-3"),
+        }
+        (self.world.cluster.pve / "ceph.conf").touch()
+        with self.world.cluster.edit() as state:
+            state.ceph_nodes = [NAME]
+
+    async def start(self):
+        await self.rebuild()
+
+    async def rebuild(self):
+        by_hand = not self.world.member_states().get(NAME)
+        if by_hand:
+            await self.world.power_off(self.machine)
+        await self.post("rebuild", {"force": NAME, "drain": True})
+        if by_hand:
+            self.world.power_on(self.machine)
+
+    async def recover(self):
+        """Take the cheapest way that provd offers, and check that the node is back as itself."""
+        host = await self.host()
+        if host["retry_until"]:
+            await self.post("rejoin")
+        elif host["state"] != "ready":
+            await self.rebuild()
+        elif await self.leftovers():
+            await self.post("repair")
+        await self.wait()
+        cluster = self.world.cluster.read()
+        assert ((await self.host())["state"], await self.leftovers()) == ("ready", {})
+        assert (cluster.nodes[NAME].online, cluster.nodes[NAME].nodeid) == (True, NODEID)
+        assert {guest.node for guest in cluster.guests} == {NAME}
+        assert all(data_disks.is_in_use(self.machine, disk) for disk in self.data)
+        assert not (self.machine.root / "root/.ssh/authorized_keys2").exists()
+        assert self.world.rows("SELECT id FROM snapshots WHERE pinned") == []
+
+
+class Rejoin(Rebuild):
+    async def prepare(self):
+        if not (await self.host())["retry_until"]:
+            self.break_step("log_in", "fail")
+            await self.rebuild()
+            await self.wait()
+
+    async def start(self):
+        await self.post("rejoin")
+
+
+class Repair(Rebuild):
+    async def prepare(self):
+        if not await self.leftovers():
+            for step in REPAIRS:
+                self.break_step(step.name, "incomplete")
+            await self.rebuild()
+            await self.wait()
+            for unused in self.faults.iterdir():
+                unused.unlink()
+
+    async def start(self):
+        await self.post("repair")
+
+
+class Profile(Repair):
+    async def start(self):
+        await self.post("apply-profile")
+
+
+class Decommission(Scenario):
+    async def start(self):
+        if NAME not in self.world.member_states():
+            await self.world.power_off(self.machine)
+        await self.world.call("DELETE", f"{HOST}?cluster=remove&wipe={NAME}", expect=202)
+
+    async def assist(self):
+        query = "SELECT operation_id, name FROM steps WHERE started_at IS NOT NULL AND outcome IS NULL"
+        for operation, step in self.world.rows(query):
+            path = f"/api/operations/{operation}"
+            if step == "boot_live" and self.machine.phase is Phase.OFF:
+                self.world.power_on(self.machine)
+            if step == "confirm_disks" and (await self.host())["attention"] == "disks":
+                disks = [
+                    disk["key"] for disk in (await self.world.call("GET", f"{path}/certificate"))["disks"]
+                ]
+                await self.world.client.post(f"{path}/disks", json={"hostname": NAME, "disks": disks})
+
+    async def recover(self):
+        last = "SELECT outcome FROM operations ORDER BY id DESC LIMIT 1"
+        if self.world.rows(last) != [("done",)]:
+            await self.start()
+            await self.wait()
+        assert self.world.rows(last) == [("done",)]
+        assert NAME not in self.world.member_states()
+        assert all(self.machine.wipes(disk.name) for disk in DISKS)
+
+
+class Wipe(Decommission):
+    async def set_up(self):
+        self.machine = self.world.machine(3, disks=DISKS)
+        self.fill_disks()
+        await self.world.register(self.machine, hostname=NAME)
+
+    async def start(self):
+        await self.world.power_off(self.machine)
+        await self.post("wipe", {"hostname": NAME})
+
+
+SCENARIOS = {
+    Kind.REBUILD: Rebuild,
+    Kind.REJOIN: Rejoin,
+    Kind.REPAIR: Repair,
+    Kind.PROFILE: Profile,
+    Kind.DECOMMISSION: Decommission,
+    Kind.WIPE: Wipe,
+}

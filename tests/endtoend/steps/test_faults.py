@@ -1,0 +1,121 @@
+"""Each step of each kind of operation fails, is cancelled, and is interrupted by kill -9. Then it is retried.
+
+The cases come from the step lists, and one case breaks several steps in turn. By default a seeded sample
+runs. PROVD_ALL_FAULTS=1 runs all, and PROVD_SEED=N draws another sample and other moments.
+"""
+
+import os
+from functools import partial
+from random import Random
+
+import pytest
+
+from deploy.lab.machine.data_disks import is_in_use, read_data
+from endtoend.forked import start_provd
+from endtoend.steps.faults import CAUSE, install
+from endtoend.steps.scenarios import NAME, SCENARIOS
+from endtoend.world import open_world
+from provd.domain.lifecycle import SETTLED
+from provd.operations.kinds.registry import KINDS
+
+FAULTS = ("fail", "cancel", "kill")
+
+
+def cases():
+    for kind, definition in KINDS.items():
+        random, names = Random(f"{kind} {os.environ.get('PROVD_SEED')}"), list(definition.steps)
+        if os.environ.get("PROVD_ALL_FAULTS"):
+            plans = {fault: dict.fromkeys(names, fault) for fault in FAULTS}
+        else:
+            plans = {"sample": dict(zip(random.sample(names, len(names)), FAULTS, strict=False))}
+        for title, plan in plans.items():
+            # A kill after the action, but before its record, makes the whole step run twice.
+            breaks = [
+                (name, plan[name], "after" if plan[name] == "kill" else random.choice(["before", "after"]))
+                for name in names
+                if name in plan
+            ]
+            yield pytest.param(kind, breaks, id=f"{kind}-{title}")
+
+
+@pytest.mark.parametrize(("kind", "breaks"), list(cases()))
+async def test_a_broken_step_keeps_the_promises(tmp_path, monkeypatch, kind, breaks):
+    async with open_world(tmp_path, members=2, trusted=True) as world:
+        scenario = SCENARIOS[kind](world)
+        breakable = partial(start_provd, before=partial(install, scenario.faults))
+        monkeypatch.setattr("endtoend.world.start_provd", breakable)
+        await world.start()
+        await scenario.set_up()
+        world.begun = len(world.cluster.history())
+        for step, fault, moment in breaks:
+            print("===", step, fault, moment)
+            await reach(scenario, step, fault, moment)
+            if fault == "kill":
+                await world.kill()
+                continue
+            if fault == "cancel":
+                await world.call("GET", f"/api/operations/{scenario.running}/progress")
+                await world.call("POST", f"/api/operations/{scenario.running}/cancel")
+            await scenario.wait()
+            await check_result(scenario, step, fault)
+            await check_promises(scenario)
+        if scenario.running:
+            await world.start()
+            await scenario.wait()
+        await scenario.recover()
+        await check_promises(scenario)
+
+
+async def reach(scenario, step, fault, moment):
+    """A retry may not need the step. Then it succeeds, and the next operation begins with a whole host."""
+    for _ in range(2):
+        was_killed = scenario.running
+        if not was_killed:
+            await scenario.prepare()
+        scenario.break_step(step, fault, moment)
+        await (scenario.world.start() if was_killed else scenario.start())
+        await scenario.wait(step)
+        if not (scenario.faults / step).exists():
+            return
+        (scenario.faults / step).unlink()
+        await scenario.recover()
+    pytest.fail(f"the host in scenarios.py does not need the step {step}")
+
+
+async def check_result(scenario, step, fault):
+    """The operation names the step, and all that it has left behind."""
+    [operation] = (await scenario.world.call("GET", "/api/operations?limit=1"))["operations"]
+    progress = await scenario.world.call("GET", f"/api/operations/{operation['id']}/progress")
+    started = [row for phase in progress["steps"] for row in phase["steps"] if row["since"]]
+    outcome, cause = ("failed", CAUSE) if fault == "fail" else ("cancelled", "cancelled by")
+    assert (started[-1]["name"], started[-1]["outcome"]) == (step, outcome)
+    assert cause in operation["cause"]
+    assert "could not be undone" not in operation["detail"]
+    committed = any(KINDS[operation["kind"]].steps[row["name"]].commits for row in started[:-1])
+    assert operation["outcome"] == ("done" if committed else outcome)
+    left = await scenario.leftovers()
+    assert step in left if committed else set(left.values()) <= set(operation["evidence"])
+
+
+async def check_promises(scenario):
+    world, machine = scenario.world, scenario.machine
+    assert "Traceback" not in world.log.read_text()
+    assert set(world.rows("SELECT detail FROM steps WHERE outcome = 'failed'")) <= {(CAUSE,)}
+    assert world.rows("SELECT * FROM locks") == []
+    assert world.rows("SELECT id FROM operations WHERE coalesce(sealed_key, sealed_answer) NOTNULL") == []
+    assert all(moment.quorate and not moment.down for moment in world.cluster.history()[world.begun :])
+    [(orders,)] = world.rows(
+        "SELECT count(*) FROM operations WHERE answered_at NOTNULL OR id IN (SELECT operation_id FROM wipes)"
+    )
+    assert machine.wipes("nvme0n1") <= orders
+    assert {disk: read_data(machine, disk) for disk in scenario.data} == scenario.data
+    for state, armed_until in world.rows("SELECT state, armed_until FROM hosts"):
+        assert (state in SETTLED, armed_until) == (True, None)
+        cluster, left = world.cluster.read(), await scenario.leftovers()
+        assert not cluster.ha_maintenance or "end_maintenance" in left
+        assert not cluster.ceph_noout or "end_noout" in left
+        for guest in cluster.guests:
+            assert guest.node == NAME or str(guest.vmid) in " ".join(left.values())
+        if state == "ready":
+            assert cluster.nodes[NAME].online
+            assert left or all(is_in_use(machine, disk) for disk in scenario.data)
