@@ -258,6 +258,8 @@ def rebuild(
         advice = " To rebuild it anyway, use --force." if report["overridable"] else ""
         raise Blocked(report["message"] + advice, report["checks"])
     print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
+    if report.get("steps") and not yes:
+        click.echo(click.wrap_text(f"Steps: {' → '.join(report['steps'])}"), err=True)
     confirm(f"This erases {', '.join(report['disks']) or 'the disk'} of {name}. Continue?", yes)
     if report.get("serials"):
         body["disks"] = report["serials"]

@@ -1,8 +1,7 @@
 """The states of a host, as tables without clock, database or network.
 
-This module decides all state changes. `TRANSITIONS` has those that change the state, `IGNORED` those that are
-only logged, such as a repeated webhook, or a report from a cancelled installation. Every combination of a
-state and a fact is in exactly one of the two.
+This module decides all state changes. `TRANSITIONS` has the facts that change a state. All others are only
+logged, such as a repeated webhook, or a report from a cancelled installation.
 
 `BOOTS` decides which hosts get the Proxmox installer, which erases disks: only those in two states. After the
 answer file was sent, a host boots from its local disk, whatever fails later.
@@ -84,18 +83,6 @@ TRANSITIONS: Mapping[tuple[State, Fact], State] = {
     (S.INSTALLED, F.BROKEN_OFF): S.FAILED,
     (S.FIRST_BOOT, F.BROKEN_OFF): S.FAILED,
     (S.JOINING, F.BROKEN_OFF): S.FAILED,
-}
-
-IGNORED: Mapping[State, frozenset[Fact]] = {
-    S.REGISTERED: frozenset(Fact) - {F.REBUILD_STARTED, F.ERASED},
-    S.PXE_READY: frozenset(Fact) - {F.SCRIPT_FETCHED, F.BROKEN_OFF},
-    S.PXE_BOOTED: frozenset(Fact) - {F.ANSWER_SENT, F.BROKEN_OFF},
-    S.INSTALLING: frozenset(Fact) - {F.INSTALL_REPORTED, F.PHONED_HOME, F.BROKEN_OFF},
-    S.INSTALLED: frozenset(Fact) - {F.PHONED_HOME, F.BROKEN_OFF},
-    S.FIRST_BOOT: frozenset(Fact) - {F.JOIN_STARTED, F.COMPLETED, F.BROKEN_OFF},
-    S.JOINING: frozenset(Fact) - {F.COMPLETED, F.BROKEN_OFF},
-    S.READY: frozenset(Fact) - {F.REBUILD_STARTED, F.ERASED},
-    S.FAILED: frozenset(Fact) - {F.REBUILD_STARTED, F.REJOIN_STARTED, F.MARKED_READY, F.ERASED},
 }
 
 BOOTS: Mapping[State, Boots] = {

@@ -161,7 +161,7 @@ def environment() -> Environment:
 
 def group(host: View) -> str:
     """The filter on the hosts page that `host` belongs to."""
-    if host["attention"] in ("paused", "machine", "disks", "password", "late"):
+    if host["attention"] in ("paused", "machine", "disks", "password", "late", "leftovers"):
         return "waiting"
     return str(host["state"]) if host["state"] in SETTLED else "working"
 

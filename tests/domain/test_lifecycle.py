@@ -1,12 +1,10 @@
 from pathlib import Path
 
-import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
 from provd.domain.lifecycle import (
     BOOTS,
-    IGNORED,
     REBUILD_STATES,
     SETTLED,
     TRANSITIONS,
@@ -20,13 +18,6 @@ from provd.domain.lifecycle import (
 
 STATES_PAGE = Path(__file__).parents[2] / "deploy/docs/machines.md"
 FACTS = st.lists(st.sampled_from(Fact), max_size=60)
-
-
-@pytest.mark.parametrize("state", State)
-@pytest.mark.parametrize("fact", Fact)
-def test_the_table_covers_every_state_and_fact(state: State, fact: Fact) -> None:
-    """Each fact in each state is either a transition or ignored."""
-    assert ((state, fact) in TRANSITIONS) != (fact in IGNORED[state])
 
 
 def test_every_state_can_be_reached() -> None:

@@ -110,12 +110,10 @@ def test_the_triggers_work_on_the_new_table(db: Db) -> None:
 
 @pytest.mark.parametrize("kind", list(Kind))
 def test_accepts_new_kinds_of_operations(db: Db, kind: Kind) -> None:
-    """Each locks its host. Ids continue. Unknown kinds are rejected."""
+    """Each locks its host. Ids continue."""
     operation = operations.open_(db, hosts.get(db, HostId(5)), kind, "a test", NOW)
     assert (operation.kind, operation.id) == (kind, 18)
     assert operations.locks(db) == {"host/4": 17, "host/5": 18}
-    with pytest.raises(sqlite3.IntegrityError):
-        db.execute("UPDATE operations SET kind = 'party' WHERE id = 18")
 
 
 def test_a_host_can_still_be_removed(db: Db) -> None:

@@ -9,7 +9,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.cluster.snapshot import Membership, NodeFacts, Snapshot
 from provd.domain.errors import Incomplete, ProfileFailed, SshFailed
 from provd.domain.hosts import Host
-from provd.domain.lifecycle import ANSWERED, SETTLED
+from provd.domain.lifecycle import ANSWERED
 from provd.domain.operations import Operation, OperationOptions
 from provd.operations.steps.ceph import START_CEPH, STOP_CEPH
 from provd.operations.steps.context import Context
@@ -95,7 +95,7 @@ async def _unpin(context: Context) -> None:
     pinned = context.snapshot
     if pinned is None or pinned.operation_id != context.operation.id:
         return
-    if context.host.state in ANSWERED | SETTLED or context.owes(START_CEPH.name):
+    if context.host.state in ANSWERED or context.owes(START_CEPH.name):
         return
     if await context.services.leave.is_listed(context):
         await context.fleet.change(lambda change: snapshots.unpin(change.db, context.host_id))

@@ -11,7 +11,7 @@ from provd.domain.hosts import Discovery, Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Operation
 from provd.progress.lateness import ON_TIME, Delay, Evidence, judge
-from provd.store import hosts, operations
+from provd.store import hosts, leftovers, operations
 from provd.store.cluster import departures
 from provd.store.database import ROWS_KNOWN, Db, now
 from provd.store.machines import disk_selections, wipes
@@ -30,6 +30,7 @@ class HostRecord:
     host: Host
     builds: Sequence[Operation]
     """Its last operations, newest last."""
+    has_leftovers: bool
 
     @property
     def operation(self) -> Operation | None:
@@ -41,7 +42,7 @@ class HostRecord:
         """The cached view. None if it also depends on other data, such as the time."""
         if self.operation is not None or self.host.state not in SETTLED:
             return None
-        attention: Attention | None = "failed" if self.host.state is State.FAILED else None
+        attention = _idle_attention(self.host, has_leftovers=self.has_leftovers)
         return host_view(self.host, None, due=None, attention=attention, usual=None, builds=self.builds)
 
     @cached_property
@@ -56,14 +57,15 @@ class HostRecord:
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def record(host: Host, *builds: Operation) -> HostRecord:
+def record(host: Host, *builds: Operation, has_leftovers: bool = False) -> HostRecord:
     """The same object until something about the host changes, with its cached views."""
-    return HostRecord(host, builds)
+    return HostRecord(host, builds, has_leftovers)
 
 
 def records_of(db: Db, found: Sequence[Host]) -> tuple[HostRecord, ...]:
     builds = operations.latest_of_each(db, BUILDS, [host.id for host in found])
-    return tuple(record(host, *builds.get(host.id, ())) for host in found)
+    left = leftovers.hosts(db)
+    return tuple(record(host, *builds.get(host.id, ()), has_leftovers=host.id in left) for host in found)
 
 
 def record_page(db: Db, limit: int, after: str = "") -> tuple[HostRecord, ...]:
@@ -152,12 +154,16 @@ def _asks_for_disks(parts: Parts, host: Host) -> bool:
     return host.state is State.PXE_BOOTED and parts.store.read_cached(disk_selections.is_asking, host.id)
 
 
-def attention_of(parts: Parts, host: Host, operation: Operation | None) -> Attention | None:
-    """Why the host needs attention; None: it does not."""
+def _idle_attention(host: Host, *, has_leftovers: bool) -> Attention | None:
     if host.state is State.FAILED:
         return "failed"
-    if operation is None:
-        return None
+    return "leftovers" if has_leftovers else None
+
+
+def attention_of(parts: Parts, host: Host, operation: Operation | None) -> Attention | None:
+    """Why the host needs attention; None: it does not."""
+    if operation is None or host.state is State.FAILED:
+        return _idle_attention(host, has_leftovers=host.id in parts.store.read_cached(leftovers.hosts))
     if operation.paused:
         return "paused"
     if question_of(parts, host) is not None:

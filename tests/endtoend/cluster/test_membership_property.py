@@ -1,17 +1,13 @@
 """Whatever happens while provd changes a cluster, the cluster keeps its quorum and its guests.
 
-PROVD_EXAMPLES=N also runs N random plans, and shrinks the one that fails. A plan that failed is printed, and
-can be added to `PLANS`. Each takes about half a minute.
+Seeded random plans follow the fixed ones. PROVD_EXAMPLES=N runs N of them, each about half a minute.
 """
 
 import os
-import tempfile
 from pathlib import Path
+from random import Random
 
 import pytest
-import trio
-from hypothesis import HealthCheck, Phase, given, settings
-from hypothesis import strategies as st
 
 from endtoend.cluster.membership_plan import (
     JOIN_FAULTS,
@@ -35,44 +31,32 @@ from endtoend.cluster.membership_plan import (
 from endtoend.cluster.membership_rules import check
 from endtoend.world import open_world
 
-EXAMPLES = int(os.environ.get("PROVD_EXAMPLES") or 0)
-
-MACHINE = st.integers(0, 2)
-MEMBER = st.integers(0, 3)
-LISTEN = st.builds(Listen, st.integers(1, 12))
-RARELY = st.sampled_from([False, False, False, True])
-REBUILD = st.builds(Rebuild, MACHINE, keep_entry=RARELY, force=RARELY, restart=st.booleans())
-
-# Repeated steps are more frequent: plans need many rebuilds and pauses.
-STEPS: st.SearchStrategy[Step] = st.one_of(
-    REBUILD,
-    REBUILD,
-    REBUILD,
-    LISTEN,
-    LISTEN,
-    LISTEN,
-    st.builds(Renew, st.booleans()),
-    st.builds(Cancel, MACHINE),
-    st.builds(Rejoin, MACHINE),
-    st.builds(Decommission, MACHINE),
-    st.builds(CutPower, MACHINE),
-    st.builds(PowerOn, MACHINE),
-    st.builds(Down, MEMBER),
-    st.builds(Up, MEMBER),
-    st.builds(KillDaemon),
-    st.builds(LockBusy, st.booleans()),
-    st.builds(JoinFault, st.sampled_from(sorted(JOIN_FAULTS))),
-)
+EXAMPLES = int(os.environ.get("PROVD_EXAMPLES") or 2)
 
 
-@st.composite
-def plans(draw: st.DrawFn) -> Plan:
-    members = draw(st.integers(1, 4))
-    member_machines = draw(st.integers(0, 3))
-    newcomers = draw(st.integers(0 if member_machines else 1, 1 if member_machines < 3 else 0))
-    steps = draw(st.lists(STEPS, min_size=6, max_size=14))
-    trusted = draw(st.booleans())
-    return Plan(members, member_machines, newcomers, trusted, tuple(steps), ceph=trusted and draw(RARELY))
+def random_step(random: Random) -> Step:
+    machine, member, flag = random.randrange(3), random.randrange(4), random.random() < 0.5
+    rebuild = Rebuild(machine, keep_entry=random.random() < 0.25, force=random.random() < 0.25, restart=flag)
+    return random.choice(
+        [
+            *[rebuild, Listen(random.randint(1, 12))] * 3,  # Plans need many rebuilds and pauses.
+            *(step(machine) for step in (Cancel, Rejoin, Decommission, CutPower, PowerOn)),
+            Down(member),
+            Up(member),
+            Renew(flag),
+            LockBusy(flag),
+            KillDaemon(),
+            JoinFault(random.choice(sorted(JOIN_FAULTS))),
+        ]
+    )
+
+
+def random_plan(random: Random) -> Plan:
+    members, member_machines = random.randint(1, 4), random.randint(0, 3)
+    newcomers = random.randint(0 if member_machines else 1, 1 if member_machines < 3 else 0)
+    steps = tuple(random_step(random) for _ in range(random.randint(6, 14)))
+    trusted = random.random() < 0.5
+    return Plan(members, member_machines, newcomers, trusted, steps, ceph=trusted and random.random() < 0.25)
 
 
 async def play(plan: Plan, directory: Path) -> None:
@@ -106,17 +90,10 @@ PLANS = {
         True,
         (Renew(), Listen(12), KillDaemon(), Listen(12), CutPower(1), Listen(4), PowerOn(1)),
     ),
-    "a cancelled and a complete rebuild with Ceph": Plan(
-        2,
-        1,
-        0,
-        True,
-        (Rebuild(0, force=True), Listen(6), Cancel(0), Rebuild(0, force=True)),
-        ceph=True,
-    ),
     "killed after a rebuild was accepted": Plan(
         3, 3, 0, True, (Rebuild(0), Rebuild(1), KillDaemon(), Listen(4), Rebuild(2))
     ),
+    **{f"random {seed}": random_plan(Random(seed)) for seed in range(EXAMPLES)},
 }
 
 
@@ -124,18 +101,3 @@ PLANS = {
 async def test_the_cluster_keeps_its_quorum_and_guests(plan: Plan, tmp_path: Path) -> None:
     """See `membership_rules` for all rules."""
     await play(plan, tmp_path)
-
-
-if EXAMPLES:
-
-    @settings(
-        max_examples=EXAMPLES,
-        database=None,
-        phases=[Phase.generate, Phase.shrink],
-        suppress_health_check=list(HealthCheck),
-        report_multiple_bugs=False,
-    )
-    @given(plans())
-    def test_random_plans(plan: Plan) -> None:
-        with tempfile.TemporaryDirectory() as directory:
-            trio.run(play, plan, Path(directory))

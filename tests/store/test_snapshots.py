@@ -1,0 +1,52 @@
+"""Snapshots and leftovers belong to their host."""
+
+import sqlite3
+from contextlib import closing
+
+from provd.domain.cluster.snapshot import Membership, NodeFacts
+from provd.domain.hosts import HostOptions, Mac
+from provd.store import hosts, leftovers
+from provd.store.cluster import snapshots
+from provd.store.database import migrate, migrations, now
+from provd.system.keys import Seal
+
+SEAL = Seal(bytes(32))
+
+TWO_FAILED_REBUILDS = """
+INSERT INTO hosts (id, hostname, mac, server_type, state, state_since, registered_at)
+VALUES (1, 'pve3', '02:00:00:00:00:03', 'nuc', 'failed', :at, :at);
+INSERT INTO operations (id, host_id, hostname, kind, started_by, started_at, outcome, finished_at)
+VALUES (1, 1, 'pve3', 'rebuild', 'a', :at, 'failed', :at), (2, 1, 'pve3', 'rebuild', 'a', :at, 'failed', :at);
+INSERT INTO departures VALUES (1, 'pve3', 9, 2, 1, 0, 'left', 'restart');
+INSERT INTO moved_guests VALUES (1, 101);
+INSERT INTO saved_settings VALUES (1, :at, :archive, NULL);
+INSERT INTO profile_steps (operation_id, title, state, outcome) VALUES (1, 'stop Ceph', 'pxe_ready', 'done')
+"""
+
+
+def test_old_snapshots_are_deleted_unless_pinned(db):
+    host = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "nuc", HostOptions(), now())
+    facts = NodeFacts(membership=Membership(nodeid=9, links={1: "10.0.1.3"}))
+    ids = [snapshots.add(db, host.id, None, facts, now()) for _ in range(snapshots.KEPT + 4)]
+    snapshots.pin(db, host.id, ids[0])
+    snapshots.set_archive(db, ids[1], b"the only files", SEAL)
+    snapshots.prune(db)
+    assert [row["id"] for row in db.execute("SELECT id FROM snapshots ORDER BY id")] == ids[:2] + ids[4:]
+    assert snapshots.pinned(db, host.id).facts == facts
+    hosts.remove(db, host.id)
+    assert db.execute("SELECT * FROM snapshots").fetchall() == []
+
+
+def test_the_update_moves_the_facts_of_failed_rebuilds_to_their_host():
+    with closing(sqlite3.connect(":memory:", isolation_level=None)) as db:
+        db.row_factory = sqlite3.Row
+        migrate(db, migrations()[:30])
+        values = {"at": now().isoformat(), "archive": SEAL.seal(b"files", "saved_settings/1")}
+        for statement in TWO_FAILED_REBUILDS.split(";"):
+            db.execute(statement, values)
+        migrate(db, migrations())
+        pinned = snapshots.pinned(db, 1)
+        assert pinned.facts.membership == Membership(nodeid=9, votes=2)
+        assert snapshots.archive(db, pinned.id, SEAL) == b"files"
+        assert leftovers.steps(db, 1) == {"return_guests", "end_maintenance", "start_ceph"}
+        assert leftovers.guests(db, 1) == {101: True}
