@@ -43,7 +43,7 @@ async def test_uefi_boots_from_provd(tmp_path: Path) -> None:
     """The doctor reports the other server. It replies to the machines, but none downloads its boot file.
 
     One machine boots by HTTP, one by PXE, and one has an arm64 processor. All get Debian 13's iPXE, which
-    needs no second DHCP exchange and loads the ISO as a separate initrd.
+    needs no second DHCP exchange.
     """
     async with running(tmp_path, with_newer_ipxe) as rack:
         http, pxe, arm64 = map(rack.add_machine, (Firmware.UEFI_HTTP, Firmware.UEFI, Firmware.ARM64))

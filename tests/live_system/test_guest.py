@@ -211,9 +211,16 @@ ip link set eth0 up
 ip address add 10.0.2.15/24 dev eth0
 echo '{"disks": {}}' >/run/proxmox-installer/run-env-udev.json
 until ls /proc/*/root/tmp/installer-disks.errors 2>&-; do sleep 1; done
-echo 'ERROR: Installation failed: no reply from /?token=abc' >/tmp/auto_installer.log
+cat >/proxmox-auto-installer <<'END'
+#!/bin/sh
+echo 'INFO: Starting auto installer'
+until grep -qs Starting /proc/*/root/tmp/sent; do sleep 1; done
+echo 'ERROR: Installation failed: no reply from /?token=abc'
+END
+chmod +x /proxmox-auto-installer
+/proxmox-auto-installer >/tmp/auto_installer.log
 kill -TERM -1
-until ls /proc/*/root/tmp/sent 2>&-; do sleep 1; done
+until grep -qs exited /proc/*/root/tmp/sent; do sleep 1; done
 poweroff -f
 """
 

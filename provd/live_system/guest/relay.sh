@@ -34,21 +34,23 @@ has_exited() {
     [ -n "$pid" ] && [ ! -e "/proc/$pid" ]
 }
 
-# Wait about five seconds, or until the installer has ended.
+# Wait about five seconds, or until the installer has started or ended.
 wait_for_news() {
     for _ in $(seq 25); do
         pause
-        [ -z "$ended" ] && [ -e $installer/tmp/auto_installer.log ] || continue
-        pid=${pid:-$(pidof -s proxmox-auto-installer)}
-        if has_exited || { [ -z "$pid" ] && grep -q '^ERROR: ' $installer/tmp/auto_installer.log; }; then
-            ended=yes
+        if [ $stage = waiting ] && [ -s $installer/tmp/auto_installer.log ]; then
+            # A child that it has just started has the same name.
+            stage=running pid=$(pidof proxmox-auto-installer | tr ' ' '\n' | sort -n | head -n 1)
+            return
+        elif [ $stage = running ] && has_exited; then
+            stage=ended
             return
         fi
     done
 }
 
 send_disks &
-pid= ended=
+stage=waiting pid=
 while :; do
     wait_for_news
     {
