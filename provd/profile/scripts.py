@@ -20,15 +20,23 @@ class Run(Protocol):
 
 
 # `put FILE` uses FILE.provd-new if it differs. `restart_wanted`: provd restarts a host before it joins.
+# After `until_done NAME`, a change counts as new until the script has succeeded once.
 HELPERS = """\
 r="${PROVD_ROOT:-}"
 umask 022
-changed=
+changed= pending=
+until_done() {
+    pending="$r/var/lib/provd-pending-$1"
+    mkdir -p "${pending%/*}"
+    [ ! -e "$pending" ] || changed=yes
+    trap '[ $? != 0 ] || rm -f -- "$pending"' EXIT
+}
+note_change() { changed=yes; [ -z "$pending" ] || : >"$pending"; }
 put() {
     if cmp -s -- "$1.provd-new" "$1"; then
         rm -f -- "$1.provd-new"
     else
-        mv -f -- "$1.provd-new" "$1" && changed=yes
+        note_change && mv -f -- "$1.provd-new" "$1" || exit
     fi
 }
 apt() {
@@ -73,13 +81,13 @@ fi
 
 _SUBSCRIBE = """\
 if [ -n "$2" ] && ! pvesubscription get | grep -qF "$2"; then
+    note_change
     pvesubscription set "$2" >&2 || exit
-    changed=yes
 fi
 [ -z "$changed" ] || { apt update && echo "$1"; }
 """
 
-REPOSITORIES = SOURCES + _SUBSCRIBE
+REPOSITORIES = "until_done repositories\n" + SOURCES + _SUBSCRIBE
 
 PACKAGES = """\
 processor=
@@ -105,6 +113,7 @@ echo "installed$missing"
 
 # GRUB reads one file, and proxmox-boot-tool the other. A comment names the arguments of the last profile.
 KERNEL = """\
+until_done kernel
 grub="$r/etc/default/grub.d/provd-profile.cfg"
 cmdline="$r/etc/kernel/cmdline"
 mkdir -p "${grub%/*}"
@@ -133,6 +142,7 @@ echo "$*"
 
 # The drivers of graphics and sound cards wait for vfio-pci, which takes these devices first.
 PASSTHROUGH = """\
+until_done passthrough
 file="$r/etc/modprobe.d/provd-passthrough.conf"
 {
     echo "options vfio-pci ids=$1"
@@ -179,6 +189,7 @@ pvenode acme cert order >&2
 """
 
 NTP = """\
+until_done ntp
 conf="$r/etc/chrony/chrony.conf"
 sources="$r/etc/chrony/sources.d/provd.sources"
 [ -f "$conf" ] || { echo "chrony is not installed" >&2; exit 1; }
