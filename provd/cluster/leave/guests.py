@@ -4,6 +4,7 @@ HA moves its own services in maintenance mode. This module does the rest: guests
 HA leaves where they are. Guests that cannot migrate live are shut down to move, if the operator allows that.
 """
 
+import re
 from collections.abc import Sequence
 
 import trio
@@ -159,5 +160,7 @@ def named(guest: Guest) -> str:
 def errors_in(output: str) -> str:
     """What a migration task says about its failure. Its last line only says that there was one."""
     lines = output.strip().splitlines()
-    errors = [error for line in lines if (error := line.partition("ERROR: ")[2])]
+    # The reason can be in a line of the target, which begins with its name, or in one about a disk.
+    reason = re.compile(r"(?:ERROR: |^(?:[-\d]+ [:\d]+ )?(?=\[[\w.-]+\] |can(?:'t|not) migrate))(.+)")
+    errors = [found[1] for line in lines if (found := reason.search(line))]
     return one_line("; ".join(errors or lines[-1:]))
