@@ -20,6 +20,7 @@ from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import Fact, State
+from provd.store import hosts
 from provd.store.host_changes import Change
 from provd.system.ssh import Session
 
@@ -34,10 +35,11 @@ class ClusterCreation:
 
     async def acquire_lock(self, context: OperationContext) -> None:
         """The other hosts wait until the first one is done. It is `joining` from now on."""
+        message = f"creating the cluster {self._name}"
 
         def begin(change: Change) -> None:
-            if context.host.state is not State.JOINING:  # since before a restart of provd
-                change.fact(context.host.id, Fact.JOIN_STARTED, f"creating the cluster {self._name}")
+            if hosts.get(change.db, context.host_id).state is not State.JOINING:  # since before a restart
+                change.fact(context.host_id, Fact.JOIN_STARTED, message)
 
         await self.membership_lock.acquire(context.operation, begin=begin)
 
