@@ -1,7 +1,6 @@
 """Runs all parts of the daemon in one nursery."""
 
 import fcntl
-import linecache
 import logging
 import os
 import resource
@@ -10,6 +9,7 @@ from collections.abc import Iterator, Mapping
 from contextlib import closing, contextmanager, nullcontext
 from datetime import datetime
 from functools import partial
+from importlib import import_module
 from pathlib import Path
 
 import trio
@@ -47,7 +47,8 @@ async def run(config: Config, environ: Mapping[str, str] = os.environ) -> None:
     # Every connection and transfer needs a file descriptor. The usual soft limit is 1024.
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
-    linecache.clearcache()  # has the source of all methods that attrs generated, 1.4 MiB
+    if config.pxe.enabled:  # The first DHCP reply must not block the event loop.
+        await trio.to_thread.run_sync(import_module, "provd.netboot.dhcp.scapy_layers")
     with (
         sole_daemon(config.paths.state_dir),
         closing(server.listen(config.server.listen)) as socket,
@@ -76,7 +77,6 @@ async def run(config: Config, environ: Mapping[str, str] = os.environ) -> None:
             if config.pxe.enabled:
                 services.start_soon(until_available, "the search for shim", parts.shim_finder.serve)
                 await services.start(boot_servers.serve, config, parts.boot, parts.boot_policy)
-                services.start_soon(until_available, "the DHCP server", parts.boot_policy.prepare_replies)
             services.start_soon(deliver_to_inventory, parts, environ)
             services.start_soon(until_available, "the cluster watch", parts.cluster_monitor.serve)
             services.start_soon(parts.notifier.serve)

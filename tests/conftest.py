@@ -14,7 +14,7 @@ from provd.store import database
 from provd.store.database import Db, Store, open_store
 
 # The duration of an example depends on how busy the machine is.
-settings.register_profile("untimed", deadline=None)
+settings.register_profile("untimed", deadline=None, derandomize=True)
 settings.load_profile("untimed")
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from deploy.lab.homelab import free_port, prepare
 from notifying import started
 
-HEAVY = ("apprise", "cryptography", "paramiko", "prometheus_client", "pygments", "rich", "scapy")
+HEAVY = ("apprise", "paramiko", "prometheus_client", "scapy")
 """Import these inside the functions that use them."""
 
 

@@ -1,9 +1,6 @@
 """Decides from the database what a MAC may boot from the network."""
 
 from collections.abc import Callable
-from importlib import import_module
-
-import trio
 
 from provd.config.provisioning import Unknown
 from provd.domain.errors import StoreUnavailable
@@ -66,17 +63,6 @@ class HostBootPolicy:
         if reported is None or reported.hardware.disks is None:
             return self._fleet.boots(host) is Boots.INSTALLER
         return reported.hardware.secure_boot
-
-    async def prepare_replies(self) -> None:
-        """Load scapy when a host may boot the installer, not at its first request: iPXE waits two seconds."""
-        while True:
-            changed = self._fleet.change_signal.next()
-            if Boots.INSTALLER in map(self._fleet.boots, self._fleet.store.read(hosts.everyone)):
-                break
-            await changed.wait()
-        await trio.to_thread.run_sync(
-            import_module, "provd.netboot.dhcp.scapy_layers", abandon_on_cancel=True
-        )
 
     def heard(self, contact: Contact) -> None:
         """With `pxe.unknown: ignore`, contacts from unregistered machines are dropped."""

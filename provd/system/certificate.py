@@ -1,21 +1,19 @@
 """provd's own HTTPS certificate, for browsers that trust it once by its fingerprint."""
 
-import _ssl
 import ssl
-import subprocess
-import sys
-from datetime import UTC, datetime
+from datetime import datetime
 from hashlib import sha256
 from ipaddress import ip_address
 from pathlib import Path
-from typing import Any
+
+from cryptography import x509
 
 from provd.domain.errors import ConfigError
+from provd.system.create_certificate import create
 from provd.system.files import private_draft, sync_path
 from provd.system.small_files import LARGEST_CERTIFICATES, read_file
 
 FILE_NAME = "https.pem"
-PROGRAM = Path(__file__).with_name("create_certificate.py")
 
 
 def own_certificate(state_dir: Path, host: str) -> Path:
@@ -23,11 +21,10 @@ def own_certificate(state_dir: Path, host: str) -> Path:
     path = state_dir / FILE_NAME
     try:
         if not path.exists() or _normalized(host) not in names(path):
-            created = subprocess.check_output([sys.executable, "-I", str(PROGRAM), host])
-            with private_draft(path, created) as new:
+            with private_draft(path, create(host)) as new:
                 new.replace(path)
             sync_path(state_dir)
-    except (OSError, ValueError, subprocess.SubprocessError) as exc:
+    except (OSError, ValueError, x509.ExtensionNotFound) as exc:
         raise ConfigError(
             f"cannot use the HTTPS certificate {path}: {exc}. Delete it to get a new one"
         ) from exc
@@ -42,7 +39,7 @@ def fingerprint(pem: bytes) -> str:
 
 
 def expiry(path: Path) -> datetime:
-    return datetime.fromtimestamp(ssl.cert_time_to_seconds(read(path)["notAfter"]), UTC)
+    return read(path).not_valid_after_utc
 
 
 def server_context(certificate: Path, key: Path | None = None) -> ssl.SSLContext:
@@ -62,7 +59,8 @@ def server_context(certificate: Path, key: Path | None = None) -> ssl.SSLContext
 
 
 def names(path: Path) -> list[str]:
-    return [_normalized(name) for _, name in read(path)["subjectAltName"]]
+    listed = read(path).extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+    return [str(name.value) for name in listed]
 
 
 def _normalized(host: str) -> str:
@@ -73,7 +71,6 @@ def _normalized(host: str) -> str:
         return host
 
 
-def read(path: Path) -> dict[str, Any]:
-    """The first certificate of a file, in the format of `ssl.SSLSocket.getpeercert`."""
-    # Not documented, but the only way in the standard library.
-    return _ssl._test_decode_cert(path)  # type: ignore[attr-defined, no-any-return]
+def read(path: Path) -> x509.Certificate:
+    """The first certificate of a file. Raises `OSError` and `ValueError`."""
+    return x509.load_pem_x509_certificate(read_file(path, LARGEST_CERTIFICATES))

@@ -1,9 +1,5 @@
-"""Writes a new key and its certificate to standard output: `python create_certificate.py HOST`.
+"""Creates a key with a self-signed certificate."""
 
-A separate process, because provd would keep the 11 MiB that cryptography needs.
-"""
-
-import sys
 from datetime import UTC, datetime, timedelta
 from ipaddress import ip_address
 
@@ -49,7 +45,3 @@ def general_name(host: str) -> x509.GeneralName:
         return x509.IPAddress(ip_address(host))
     except ValueError:
         return x509.DNSName(host)
-
-
-if __name__ == "__main__":
-    sys.stdout.buffer.write(create(sys.argv[1]))

@@ -1,38 +1,20 @@
 """Reads private keys in OpenSSH's format (PROTOCOL.key): ed25519 without passphrase only."""
 
-import binascii
 import re
-import struct
 from base64 import b64decode
+
+from cryptography.exceptions import UnsupportedAlgorithm
+from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PrivateKey
+from cryptography.hazmat.primitives.serialization import Encoding, PublicFormat, load_ssh_private_key
 
 from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
 from provd.system.keys import ALGORITHM, KeyPair
 
-MAGIC = b"openssh-key-v1\0"
 ARMOUR = re.compile(
     r"\s*-----BEGIN OPENSSH PRIVATE KEY-----\s(.*)-----END OPENSSH PRIVATE KEY-----\s*", re.DOTALL
 )
 MAKE_ONE = "create one with: ssh-keygen -t ed25519 -N '' -C provd -f FILE"
-
-
-class BlobReader:
-    """Reads the fields of a blob in order (RFC 4251 §5). Raises `Invalid` if it is truncated."""
-
-    def __init__(self, blob: bytes) -> None:
-        self._left = blob
-
-    def number(self) -> int:
-        return int(struct.unpack(">I", self._take(4))[0])
-
-    def string(self) -> bytes:
-        return self._take(self.number())
-
-    def _take(self, size: int) -> bytes:
-        if size > len(self._left):
-            raise damaged()
-        taken, self._left = self._left[:size], self._left[size:]
-        return taken
 
 
 def parse_private_key(text: Secret) -> KeyPair:
@@ -42,36 +24,22 @@ def parse_private_key(text: Secret) -> KeyPair:
     if found is None:
         raise Invalid(f"{not_openssh(whole)}; {MAKE_ONE}")
     try:
-        blob = b64decode("".join(found[1].split()), validate=True)
-    except binascii.Error as exc:
-        raise damaged() from exc
-    if not blob.startswith(MAGIC):
-        raise damaged()
-    outer = BlobReader(blob[len(MAGIC) :])
-    cipher, _, _ = outer.string(), outer.string(), outer.string()
-    if cipher != b"none":
+        key = load_ssh_private_key(whole.encode(), password=None)
+    except TypeError as exc:
         raise Invalid(
             "has a passphrase, which provd does not support. Remove it with: ssh-keygen -p -N '' -f FILE,"
             f" or {MAKE_ONE}"
-        )
-    if outer.number() != 1:
-        raise damaged()
-    public = BlobReader(outer.string())
-    inner = BlobReader(outer.string())
-    if inner.number() != inner.number():
-        raise damaged()
-    kind = inner.string()
-    if kind != ALGORITHM.encode():
-        name = kind.decode("ascii", "replace")
-        shown = name if name.isprintable() else "unknown"
-        raise Invalid(f"has the type {shown}, not {ALGORITHM}; {MAKE_ONE}")
-    inner.string()
-    secret = inner.string()
-    comment = inner.string().decode("utf-8", "replace")
-    if len(secret) != 64:
-        raise damaged()
-    pair = KeyPair(secret[:32], comment if comment.isprintable() and comment else "provd")
-    if secret[32:] != pair.public or public.string() != kind or public.string() != pair.public:
+        ) from exc
+    except UnsupportedAlgorithm as exc:
+        raise Invalid(f"has a type or cipher that provd does not support; {MAKE_ONE}") from exc
+    except ValueError as exc:
+        raise damaged() from exc
+    if not isinstance(key, Ed25519PrivateKey):
+        kind = key.public_key().public_bytes(Encoding.OpenSSH, PublicFormat.OpenSSH).split()[0].decode()
+        raise Invalid(f"has the type {kind}, not {ALGORITHM}; {MAKE_ONE}")
+    pair = KeyPair(key.private_bytes_raw(), "provd")
+    # cryptography does not check that the private half belongs to the public key in the file.
+    if pair.public not in b64decode(found[1].encode()):
         raise damaged()
     return pair
 

@@ -1,11 +1,9 @@
 """The web application: registers all routes."""
 
-from collections.abc import Callable
 from http import HTTPStatus
-from typing import Annotated, Never
+from typing import Annotated
 
 from quart import Response, g, request
-from quart.routing import QuartRule
 from quart_trio import QuartTrio
 from werkzeug.exceptions import HTTPException
 from werkzeug.routing import IntegerConverter, Map
@@ -51,20 +49,8 @@ class IdConverter(IntegerConverter):
         super().__init__(map, min=1, max=2**53)
 
 
-class Route(QuartRule):
-    """Without support for `url_for`: werkzeug would compile two functions per route at every start."""
-
-    def _compile_builder(self, append_unknown: bool = True) -> Callable[..., Never]:
-        return refuse_url_for
-
-
-def refuse_url_for(*_: object, **values: object) -> Never:
-    raise NotImplementedError("provd does not use url_for")
-
-
 def create_app(parts: Parts) -> QuartTrio:
     app = QuartTrio("provd", static_folder=None, template_folder=None)
-    app.url_rule_class = Route
     app.url_map.converters["id"] = IdConverter
     errors.install(app)
     server, https = parts.config.server, parts.config.https

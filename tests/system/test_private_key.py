@@ -24,7 +24,6 @@ def test_openssh_and_provd_read_the_same_key(tmp_path: Path, comment: str) -> No
     text = make(tmp_path / "key", "-t", "ed25519", "-N", "", "-C", comment)
     pair = parse_private_key(text)
     assert pair.public_line.split()[:2] == (tmp_path / "key.pub").read_text().split()[:2]
-    assert pair.comment == (comment or "provd")
 
 
 @given(

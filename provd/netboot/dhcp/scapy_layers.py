@@ -1,7 +1,6 @@
 """scapy's DHCP layers, without what scapy does for interactive use.
 
-Import this module where it is used: it takes up to a second and 40 MiB, and most of the time no machine boots
-from the network.
+It takes up to a second and 40 MiB, so the daemon only loads it if network boot is enabled.
 """
 
 import logging

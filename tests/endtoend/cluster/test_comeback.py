@@ -21,7 +21,9 @@ async def test_a_download_that_fails_after_the_checks_keeps_the_member(tmp_path)
     async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
         # Saving the settings comes between the checks and the departure.
         tar = machine.root / "usr/local/bin/tar"
-        block = f'echo "connect-to = 127.0.0.1::127.0.0.1:{world.lab.ports.files}" >>"$PROVD_ROOT/root/.curlrc"'
+        block = (
+            f'echo "connect-to = 127.0.0.1::127.0.0.1:{world.lab.ports.files}" >>"$PROVD_ROOT/root/.curlrc"'
+        )
         tar.write_text(f'#!/bin/sh\n{block}\nexec {shutil.which("tar")} "$@"\n')
         tar.chmod(0o755)
         over = await world.until_over(await world.rebuild(host))
