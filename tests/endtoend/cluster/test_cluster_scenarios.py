@@ -134,14 +134,20 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
     """If its rebuild is cancelled. The old system does not rejoin the cluster, and can be rebuilt again."""
     async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
-        await world.proxy.close()  # its firmware waits there for what to boot
+        cancelled = trio.Event()
+
+        async def hold_firmware() -> None:
+            if "pve3" not in world.member_states():
+                await cancelled.wait()
+
+        world.proxy.guard = hold_firmware
         operation = await world.rebuild(host)
         await world.reported(operation, Event.HOST_RESTARTED)
         with trio.fail_after(TIMEOUT):
             await machine.wait_phase(Phase.FIRMWARE)
         over = await world.call("POST", f"/api/operations/{operation['id']}/cancel")
         assert over["outcome"] == "cancelled"
-        world.proxy.open.set()
+        cancelled.set()
         with trio.fail_after(TIMEOUT):
             await machine.wait_phase(Phase.IDLE)
         exactly(world, {"pve1": True, "pve2": True}, version=version + 1)
