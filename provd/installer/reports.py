@@ -149,7 +149,7 @@ def _serials(dmi: object) -> tuple[str, ...]:
     """Those of system, mainboard and chassis."""
     sections = dmi.values() if isinstance(dmi, dict) else ()
     texts = (section.get("serial") for section in sections if isinstance(section, dict))
-    return real_serials(one_line(text, MAX_NAME) for text in texts if isinstance(text, str))
+    return real_serials(map(hardware_name, texts))
 
 
 @frozen(kw_only=True)

@@ -26,7 +26,7 @@ EFI_PARTITION = ("vfat", "", "")
 _DESCRIBE = """\
 r="${PROVD_ROOT:-}"
 for name in product_uuid product_name product_serial board_serial chassis_serial; do
-    echo "$name=$(cat "$r/sys/class/dmi/id/$name" 2>/dev/null)"
+    echo "$name=$(cat "$r/sys/class/dmi/id/$name" 2>/dev/null | tr '\\r\\n' '  ')"
 done
 echo "ROOT=$(findmnt --noheadings --output SOURCE /)"
 echo "BACKUPS=$(find "$r/var/lib/vz/dump" -name 'vzdump-*' ! -name '*.log' ! -name '*.notes' \\
