@@ -32,9 +32,9 @@ def trouble(request: pytest.FixtureRequest, world: World) -> Iterator[Trouble]:
 
 
 async def armed(world: World, number: int = 1) -> tuple[Json, Json]:
-    """A host that is offered the installer, and its rebuild."""
+    """A host that is offered the installer, and its rebuild. It does not need an answer of the cluster."""
     host = await world.register(world.machine(number), options={"cluster": "none"})
-    operation = await world.rebuild(host)
+    operation = await world.rebuild(host, force=host["hostname"])
     assert INSTALLER in await script_of(world, host)
     return host, operation
 
