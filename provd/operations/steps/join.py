@@ -32,12 +32,12 @@ HOST_SECONDS = 10.0
 """Time limit for undoing something on the host. To undo a join takes 3 s."""
 
 
-async def _confirm(context: Context) -> None:
+async def _confirm(context: Context) -> str:
     """Anyone can have the host's MAC address, and the next steps let the machine into the cluster."""
     fleet, host_id = context.fleet, context.host_id
     identity = fleet.store.read(lambda db: identities.get(db, host_id))
     if identity.established or context.services.config.identity is not NewMachines.CONFIRM:
-        return
+        return "" if identity.established else "skipped: the configuration trusts new machines"
     if identity.undecided is not None:
         await context.report(
             Event.HOST_MACHINE_NEW,
@@ -48,7 +48,7 @@ async def _confirm(context: Context) -> None:
     left = (context.services.keys.expiry(context) or now()) - JOIN_TIME - now()
     with trio.move_on_after(max(0.0, left.total_seconds())):
         await fleet.found(host_id, lambda db: identities.get(db, host_id).established or None)
-        return
+        return "an operator has confirmed it"
     raise DeadlinePassed(
         f"Nobody confirmed the machine within {duration((KEY_LIVES - JOIN_TIME).total_seconds())}.",
         advice=["Rebuild the host and confirm the machine, or enter its serial number at registration."],

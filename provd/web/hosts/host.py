@@ -15,6 +15,7 @@ from provd.images.signed_loaders import GRUB
 from provd.installer.plan import plan_or_reason
 from provd.progress.last_attempt import last_attempt
 from provd.store import activity, inventory_outbox, operations
+from provd.store.cluster import snapshots
 from provd.store.database import Db
 from provd.store.machines import hardware, identities
 from provd.web.daemon_parts import Parts
@@ -133,6 +134,7 @@ def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> d
     return {
         "host": one_host(parts, host),
         "preflight": preflight,
+        "pinned": parts.store.read(lambda db: snapshots.pinned(db, host.id)),
         "needs_password": needs_password(parts, host),
         "takes_password": parts.passwords.configured is None and parts.cluster_access.joins(host),
         "must_confirm": parts.cluster_access.must_confirm(host)

@@ -302,6 +302,8 @@ async def test_the_checks_decide_what_to_confirm(
         "overridable": overridable,
         "message": verdict,
         "disks": ["/dev/sda"],
+        "serials": [],
+        "steps": [],
         "drain": False,
         "can_drain": False,
         "checks": [a_check(result, result.name) for result in Result],

@@ -12,16 +12,19 @@ import trio
 
 from provd.cluster.ssh.temporary_key import KEY_LIVES
 from provd.domain.activity import Activity, Event, Level, NewActivity
+from provd.domain.cluster.snapshot import NodeFacts
 from provd.domain.errors import Reason
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.lifecycle import REBUILD_STATES, Fact, State
+from provd.domain.machines.wipe import Wipe
 from provd.domain.operations import Departure, Kind, Operation, Outcome, Stage
 from provd.domain.text.secrets import Secret
 from provd.operations.leftovers import dismiss
 from provd.store import activity, leftovers, operations, profile_steps
-from provd.store.cluster import departures, rejoins
+from provd.store.cluster import departures, rejoins, snapshots
 from provd.store.cluster.rejoins import Retry
 from provd.store.host_changes import Change
+from provd.store.machines import wipes
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.web.http.server import listen, serve
@@ -499,3 +502,31 @@ async def test_a_leftover_is_shown_until_it_is_dismissed(parts):
         assert "credentials.cluster_ssh_key_file" in text
     await parts.fleet.change(lambda change: dismiss(change, host.id, "profile", "a test"))
     assert "leftovers" not in Page(await html(parts, "/hosts/1")).all("id")
+
+
+@pytest.mark.parametrize("erases", [True, False])
+async def test_a_paused_removal_warns_if_it_erases(parts, erases):
+    host = await register(parts, "pve1")
+
+    def begin(change):
+        operation = operations.open_(change.db, host, Kind.DECOMMISSION, "a test", change.at)
+        if erases:
+            wipes.put(change.db, operation.id, Wipe(disks=()))
+        operations.pause_active(change.db, "the clock jumped")
+
+    await parts.fleet.change(begin)
+    assert ("If you resume, all data" in await html(parts, "/ops/1")) == erases
+
+
+async def test_a_pinned_snapshot_can_be_downloaded_and_is_named_before_a_rebuild(parts):
+    host = await host_in(parts, State.READY)
+
+    def take(change):
+        snapshot = snapshots.add(change.db, host.id, 1, NodeFacts(), change.at)
+        snapshots.set_archive(change.db, snapshot, b"files", parts.old_system.seal)
+        snapshots.pin(change.db, host.id, snapshot)
+
+    await parts.fleet.change(take)
+    assert "old-settings" in Page(await html(parts, "/ops/1")).all("id")
+    assert await (await get(parts, "/api/operations/1/old-settings")).get_data() == b"files"
+    assert "pinned" in Page(await html(parts, "/hosts/1")).all("id")
