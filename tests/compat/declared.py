@@ -1,0 +1,129 @@
+"""The interface that the code declares, as one line per promise. Additions only add lines."""
+
+import click
+
+from provd.cli import errors
+from provd.cli.commands import OLD_NAMES, provd
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerTypesFile
+from provd.domain.activity import Event
+from provd.web.app import create_app
+from provd.web.http.openapi import Schemas, document
+from provd.web.http.request_security import class_of
+from provd.web.service.metrics import Metrics
+
+
+def declared(parts):
+    app = create_app(parts)
+    yield from routes(app)
+    yield from api(document(app, ""))
+    yield from (f"event {event}" for event in Event)
+    for metric in Metrics(parts).collect():
+        yield f"metric {metric.name}: {metric.type}"
+        yield from (f"metric {one.name}: label {label}" for one in metric.samples for label in one.labels)
+    yield from command("command provd", provd)
+    for name, old in OLD_NAMES.items():
+        yield from command(f"command provd {name}", old)
+    for name, value in vars(errors).items():
+        if isinstance(code := getattr(value, "exit_code", value), int):
+            yield f"exit code {name}: {code}"
+    for name, kind in (("provisioning.yaml", Config), ("server-types.yaml", ServerTypesFile)):
+        schemas = FileSchemas()
+        yield from fields(f"file {name} ", schemas.of(kind), is_input=True, inline=schemas.components)
+
+
+class FileSchemas(Schemas):
+    def of(self, kind):
+        try:
+            return super().of(kind)
+        except TypeError:  # The API has no such type.
+            return {}
+
+
+def routes(app):
+    for rule in app.url_map.iter_rules():
+        route = class_of(rule.rule)
+        for method in rule.methods - {"HEAD", "OPTIONS"}:
+            role = route.read if method == "GET" else route.write
+            yield f"route {method} {rule.rule}: {role if route.plane == 'operator' else route.plane}"
+
+
+def api(openapi):
+    for path, methods in openapi["paths"].items():
+        for method, operation in methods.items():
+            name = f"api {method.upper()} {path}"
+            yield f"{name}: {operation['operationId']}"
+            for one in operation["parameters"]:
+                if one["in"] != "path":
+                    yield from fields(f"{name} {one['name']}", one["schema"], is_input=True)
+                    if one.get("required"):
+                        yield f"{name}: requires {one['name']}"
+            for status, body in {"body": operation.get("requestBody", {}), **operation["responses"]}.items():
+                if status == "204":
+                    yield f"{name} {status}"
+                for media, content in body.get("content", {}).items():
+                    yield f"{name} {status}: {media}"
+                    if content.get("schema"):
+                        yield from fields(f"{name} {status}", content["schema"], is_input=status == "body")
+    for name, schema in openapi["components"]["schemas"].items():
+        yield from fields(f"type {name}", schema, is_input=schema.get("additionalProperties") is False)
+
+
+def fields(name, schema, *, is_input, inline=None):
+    """An input can accept more types later, so each has a line. An output has one line with all its types."""
+    choices = list(alternatives(schema, inline))
+    types = sorted({one.get("$ref", "").rpartition("/")[2] or one.get("type", "any") for one in choices})
+    yield from (f"{name}: {one}" for one in (types if is_input else [" or ".join(types)]))
+    for one in choices:
+        yield from (f"{name}: can be {value}" for value in one.get("enum", ()))
+        inner = {f".{key}": value for key, value in one.get("properties", {}).items()}
+        inner |= {"[]": one.get("items") or None, ".*": one.get("additionalProperties") or None}
+        for suffix, value in inner.items():
+            if value is not None:
+                yield from fields(name + suffix, value, is_input=is_input, inline=inline)
+        if is_input:
+            yield from (f"{name}: requires {key}" for key in one.get("required", ()))
+
+
+def alternatives(schema, inline):
+    if inline and "$ref" in schema:
+        yield inline[schema["$ref"].rpartition("/")[2]]
+    elif choices := schema.get("anyOf") or schema.get("oneOf"):
+        for one in choices:
+            yield from alternatives(one, inline)
+    elif isinstance(schema.get("type"), list):
+        yield from ({**schema, "type": one} for one in schema["type"])
+    else:
+        yield schema
+
+
+def command(name, found):
+    yield f"{name}: exists"
+    arguments = [one for one in found.params if isinstance(one, click.Argument)]
+    for one in found.params:
+        spellings = (
+            [f"argument {arguments.index(one) + 1}"] if one in arguments else [*one.opts, *one.secondary_opts]
+        )
+        for spelling in spellings:
+            yield f"{name} {spelling}: {'flag' if getattr(one, 'is_flag', False) else 'value'}"
+            yield from (f"{name} {spelling}: can be {value}" for value in getattr(one.type, "choices", ()))
+            if one.multiple or one.nargs == -1:
+                yield f"{name} {spelling}: several"
+            if one.envvar:
+                yield f"{name} {spelling}: ${one.envvar}"
+            if one.required:
+                yield f"{name}: requires {spelling}"
+    for word, inner in getattr(found, "commands", {}).items():
+        yield from command(f"{name} {word}", inner)
+
+
+def breaks(recorded, current):
+    """What has disappeared or changed, and inputs that have become required."""
+    known = {line.partition(": ")[0] for line in recorded}
+    gone = [line for line in recorded - current if ": requires " not in line and not line.endswith(": any")]
+    present = {line.partition(": ")[0] for line in current}
+    gone += [line for line in recorded if line.endswith(": any") and line.partition(": ")[0] not in present]
+    required = [
+        line for line in current - recorded if ": requires " in line and line.partition(": ")[0] in known
+    ]
+    return sorted([*(f"gone: {line}" for line in gone), *(f"new: {line}" for line in required)])

@@ -1,0 +1,96 @@
+"""Brings today's simulated lab into the situation of a snapshot. Its host is pve3, on machine 3."""
+
+import re
+from datetime import UTC, datetime, timedelta
+
+import trio
+from quart_trio import QuartTrio
+
+from compat import snapshots
+from deploy.lab.cluster.state import Guest
+from deploy.lab.machine.machine import Phase
+from provd.web.http import server
+from timeouts import TIMEOUT
+
+LOCAL_DISK = "#!ipxe\nexit\n"
+INSTALLER = """#!ipxe
+kernel /file proxmox-start-auto-installer
+initrd /file
+initrd /file proxmox.iso
+boot
+"""
+
+
+class Replay:
+    """A small web server repeats what the release had sent. Later requests wait for the new provd."""
+
+    def __init__(self, world, release, name):
+        self.world, self.release = world, release
+        self.snapshot = snapshots.load(release / f"stopped/{name}.yaml")
+        self.machine = None
+        self.responses = {"ipxe": LOCAL_DISK}
+
+    async def serve(self):
+        app = QuartTrio(__name__)
+
+        @app.route("/<path:path>", methods=["GET", "POST"])
+        async def respond(path):
+            name = "ipxe" if path.startswith("ipxe/") else path.rpartition("/")[2]
+            response = self.responses.get(name, "")
+            self.responses["ipxe"] = LOCAL_DISK
+            if "answer" not in self.responses:  # All further requests are for the new provd.
+                self.machine.public_url = self.world.public_url
+            return response
+
+        [(_, port)] = await self.world.nursery.start(server.serve, app, [server.listen("127.0.0.1:0")])
+        self.url = f"http://127.0.0.1:{port}"
+
+    async def boot(self, until=Phase.IDLE):
+        self.machine.public_url = self.url
+        self.world.power_on(self.machine)
+        with trio.fail_after(TIMEOUT):
+            await self.machine.wait_phase(until)
+
+    async def run_member(self):
+        self.machine = self.world.member_machine(3)
+        await self.boot()
+
+    async def install(self, name, state):
+        """Let the machine get as far as `state`, with the answer file and the script of the release."""
+        files = snapshots.load(self.release / f"installation-{name}.yaml")
+        self.machine = self.world.machine(3)
+        self.responses = {"ipxe": INSTALLER, "file": f'\ntoken = "{files["iso_token"]}"\n'}
+        if state == "pxe_booted":
+            await self.boot(Phase.INSTALLER)
+            return
+        ahead = {"installing": ("installed", "phone-home"), "installed": ("phone-home",)}.get(state, ())
+        expiry = f'expiry-time="{datetime.now(UTC) + timedelta(days=1):%Y%m%d%H%M}'
+        for request, text in (("answer", files["answer"]), ("first-boot-script", files["script"])):
+            for later in ahead:
+                path = f"/api/hosts/1/{later}"
+                text = text.replace(files["url"] + path, f"NEW_URL{path}")
+            text = text.replace(files["url"], self.url).replace("NEW_URL", self.world.public_url)
+            self.responses[request] = re.sub(r'expiry-time="\d+', expiry, text)
+        phases = {"installing": Phase.INSTALLER, "installed": Phase.INSTALLED_SYSTEM}
+        await self.boot(phases.get(state, Phase.IDLE))
+
+    async def join(self):
+        """The installed machine becomes a member, and has the files that the join of the release left."""
+        machine = self.machine
+        await self.world.power_off(machine)
+        self.world.cluster.add_member("pve3", machine.ip, online=False, root=machine.root)
+        await self.boot()
+        directory = machine.root / "run/provd-join-1"
+        directory.mkdir()
+        for name, text in self.snapshot.get("join", {}).items():
+            (directory / name).write_text(text)
+
+    async def update(self):
+        """Start today's provd with the state of the release."""
+        world, snapshot = self.world, self.snapshot
+        assert list(world.member_states()) == snapshot["members"]
+        with world.cluster.edit() as state:
+            state.guests = [Guest(vmid=vmid, node=node) for vmid, node in snapshot["guests"].items()]
+            state.ha_maintenance = snapshot["maintenance"]
+        snapshots.write_state(world, self.release, snapshot)
+        await world.start()

@@ -1,0 +1,325 @@
+"""What `record.py` runs inside the export of a release. It can use only what the lab of each release has."""
+
+import io
+import os
+import re
+import shutil
+import sqlite3
+import sys
+import tarfile
+from contextlib import asynccontextmanager, closing
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+
+import httpx
+import trio
+from nacl.secret import Aead
+
+import provd
+from compat import snapshots
+from compat.observed import observe
+from endtoend.world import Machine, open_world
+
+OUT = Path("recorded")
+IS_FIRST = provd.__version__ == snapshots.FIRST
+SECONDS = 900
+LISTS = ("hosts", "operations", "activity?limit=1000", "sightings", "images", "images/uploads")
+OPTIONS = {
+    "address": {"cidr": "192.0.2.13/24", "gateway": "192.0.2.1", "dns": "192.0.2.53"},
+    "filesystem": "zfs",
+    "raid": "raid1",
+    "disks": ["/dev/sda", "/dev/sdb"],
+    "timezone": "Europe/Vienna",
+    "keyboard": "de",
+    "country": "at",
+    "mailto": "root@example.org",
+    "domain": "example.org",
+    "discovery": "boot-server",
+    "local_boot": "sanboot",
+    "loader": "ipxe.efi",
+    "links": ["198.51.100.13"],
+    "nodeid": "1",
+}
+
+tokens = {}
+"""Those in the files that a machine booted last: of the `iso`, and of the `live` system."""
+
+
+def watch_tokens():
+    lab = sys.modules[Machine.__module__]
+    network_boot, fetch_order = lab.network_boot, lab.Installer.fetch_order
+
+    async def boot(*arguments, **more):
+        boots = await network_boot(*arguments, **more)
+        for image in boots.initrds if boots else ():
+            for name, pattern in (("iso", rb'\ntoken = "([^"]+)"'), ("live", rb"\btoken='?([0-9a-f]{32})")):
+                if found := re.search(pattern, image.content):
+                    tokens[name] = found[1].decode()
+        return boots
+
+    async def fetch(installer, url, token=None, **more):
+        tokens["iso"] = token or tokens["iso"]  # The lab of 0.1.0 does not read it from the ISO.
+        return await fetch_order(installer, url, token=tokens["iso"], **more)
+
+    lab.network_boot, lab.Installer.fetch_order = boot, fetch
+
+
+def write_iso(path):
+    if IS_FIRST:
+        from iso_maker import make_iso as write
+    else:
+        from deploy.lab.installer_image import write_installer_iso as write
+    write(path)
+
+
+@asynccontextmanager
+async def running(members=2):
+    with TemporaryDirectory() as directory, trio.fail_after(SECONDS):
+        async with open_world(Path(directory), members=members, trusted=True) as world:
+            snapshots.empty_state(world)
+            world.configure(lambda document: document["proxmox"].update(installer_url=""))
+            await world.start()
+            write_iso(iso := Path(directory, "pve.iso"))
+            await world.call("POST", "/api/images", {"path": str(iso)}, expect=202)
+            (await copy_when(world, "images")).close()
+            yield world
+
+
+async def copy_when(world, condition):
+    """A copy of the database, as soon as `SELECT … FROM condition` finds a row."""
+    copy = sqlite3.connect(":memory:")
+    with closing(sqlite3.connect(world.lab.directory / "state/provd.db")) as db:
+        while True:
+            db.execute("BEGIN")
+            if db.execute(f"SELECT 1 FROM {condition}").fetchall():
+                db.backup(copy)
+                return copy
+            db.rollback()
+            await trio.sleep(0.005)
+
+
+async def take(world, name, condition="operations WHERE outcome IS NULL", **more):
+    with closing(await copy_when(world, condition)) as db:
+        if not IS_FIRST:
+            trim_settings(db)
+        schema, rows = snapshots.dump(db)
+    cluster = world.cluster.read()
+    lab = {
+        "members": list(cluster.nodes),
+        "guests": {guest.vmid: guest.node for guest in cluster.guests},
+        "maintenance": cluster.ha_maintenance,
+    }
+    snapshots.save(OUT / f"{name}.yaml", {**lab, **more, "rows": rows}, world.lab.directory)
+    (OUT / "schema.sql").write_text(schema)
+
+
+def trim_settings(db):
+    """The saved programs and SSH files of a simulated machine have paths of the computer that runs it."""
+    box = Aead(snapshots.SEALING_KEY)
+    for number, sealed in db.execute("SELECT operation_id, sealed_archive FROM saved_settings").fetchall():
+        context, trimmed = f"saved_settings/{number}".encode(), io.BytesIO()
+        with (
+            tarfile.open(fileobj=io.BytesIO(box.decrypt(sealed, aad=context))) as old,
+            tarfile.open(fileobj=trimmed, mode="w:gz") as new,
+        ):
+            for file in old:
+                if file.isfile() and not file.name.startswith(("usr/local/", "etc/ssh/", "root/.ssh/")):
+                    new.addfile(file, old.extractfile(file))
+        sealed = bytes(box.encrypt(trimmed.getvalue(), aad=context))
+        db.execute("UPDATE saved_settings SET sealed_archive = ? WHERE operation_id = ?", (sealed, number))
+
+
+def keep_installation(world, machine, name):
+    """The answer file and the first-boot script that the machine got in operation 1."""
+    [(sealed,)] = world.rows("SELECT sealed_answer FROM operations WHERE id = 1")
+    files = {
+        "url": world.public_url,
+        "iso_token": tokens["iso"],
+        "answer": Aead(snapshots.SEALING_KEY).decrypt(sealed, aad=b"operations/1/answer").decode(),
+        "script": (machine.root / "var/lib/proxmox-first-boot/proxmox-first-boot").read_text(),
+    }
+    snapshots.save(OUT / f"installation-{name}.yaml", files, world.lab.directory)
+
+
+def set_fault(world, name, value):
+    with world.cluster.edit() as state:
+        setattr(state.faults, name, value)
+
+
+async def member(world):
+    machine = world.member_machine(3, pace=0.3)
+    host = await world.register_member(machine)
+    await world.power_on_member(machine)
+    return machine, host
+
+
+async def run_command(world, *words):
+    ended = await trio.run_process(
+        [sys.executable, "-m", "provd", *words, "--config", world.lab.configuration],
+        env={**os.environ, "RUNTIME_DIRECTORY": str(world.lab.directory / "run")},
+        capture_stdout=True,
+        check=False,
+    )
+    return ended.returncode, ended.stdout.decode()
+
+
+async def rebuild():
+    """Of a member, which passes through all states."""
+    async with running() as world:
+        machine, host = await member(world)
+        if not IS_FIRST:
+            from deploy.lab.cluster.state import Guest
+
+            with world.cluster.edit() as state:
+                state.guests.append(Guest(vmid=100, node="pve3"))
+        set_fault(world, "lock_busy", True)
+        operation = await world.rebuild(host, drain=not IS_FIRST)
+        if not IS_FIRST:
+            await take(world, "stopped/rebuild-draining", "moved_guests")
+        await take(world, "stopped/rebuild-pxe_ready", "hosts WHERE state = 'pxe_ready'")
+        set_fault(world, "lock_busy", False)
+        for state in ("pxe_booted", "installing", "installed", "first_boot", "joining"):
+            await take(world, f"stopped/rebuild-{state}", f"hosts WHERE state = '{state}'")
+            if state == "installed":  # The script deletes its token when it has run.
+                keep_installation(world, machine, "rebuild")
+        set_fault(world, "udp_blocked", True)
+
+        # The host finishes its join while provd is stopped.
+        join = machine.root / "run/provd-join-1"
+        await printed(join, "waiting for quorum")
+        await world.kill()
+        set_fault(world, "udp_blocked", False)
+        await printed(join, "successfully added node" if IS_FIRST else "joined")
+        files = {file.name: file.read_text() for file in join.iterdir() if file.name != "pid"}
+        await take(world, "stopped/rebuild-joined", join=files)
+        await world.start()
+        if not IS_FIRST:
+            await take(
+                world, "stopped/rebuild-returning", "operations WHERE ending = 'done' AND outcome IS NULL"
+            )
+        assert (await world.until_over(operation))["outcome"] == "done"
+
+
+async def printed(directory, words):
+    while not any(words in file.read_text() for file in directory.glob("*")):
+        await trio.sleep(0.02)
+
+
+async def rejoin():
+    async with running() as world:
+        machine = world.machine(3, pace=0.3)
+        host = await world.register(machine, hostname="pve3")
+        set_fault(world, *(("drop_after_step", 5) if IS_FIRST else ("corosync_fails", True)))
+        operation = await world.rebuild(host)
+        world.power_on(machine)
+        (await copy_when(world, "hosts WHERE state = 'installed'")).close()
+        keep_installation(world, machine, "rejoin")
+        assert (await world.until_over(operation))["outcome"] == "failed"
+        await world.call("POST", "/api/hosts/1/rejoin", expect=202)
+        await take(world, "stopped/rejoin")
+
+
+async def decommission():
+    async with running() as world:
+        await member(world)
+        set_fault(world, "lock_busy", True)
+        await world.call("DELETE", "/api/hosts/1?cluster=remove", expect=202)
+        await take(world, "stopped/decommission", "departures WHERE stage = 'released'")
+
+
+async def profile_and_renewal():
+    async with running() as world:
+        _, host = await member(world)
+        await world.until_over(await world.rebuild(host))
+        await world.call("PATCH", "/api/hosts/1", {"options": {"profile": {"ntp": ["ntp.example.org"]}}})
+        operation = await world.call("POST", "/api/hosts/1/apply-profile", expect=202)
+        await take(world, "stopped/profile")
+        await world.until_over(operation)
+        await world.call("POST", "/api/cluster/renewal", {}, expect=202)
+        await take(world, "stopped/renewal")
+
+
+async def create_cluster():
+    async with running(members=0) as world:
+        await world.register(world.machine(3), hostname="pve3")
+        await world.call("POST", "/api/cluster/create", {"name": "home", "hosts": [1]}, expect=202)
+        await take(world, "stopped/create")
+
+
+async def wipe():
+    async with running() as world:
+        machine = world.machine(3)
+        machine.faults.disk_stalls = True
+        await world.register(machine, hostname="pve3")
+        operation = await world.call("POST", "/api/hosts/1/wipe", {"hostname": "pve3"}, expect=202)
+        await take(world, "stopped/wipe-waiting")
+        world.power_on(machine)
+        await world.reported(operation, "wipe.undecided")
+        [disk] = (await world.call("GET", "/api/operations/1/certificate"))["disks"]
+        await world.call("POST", "/api/operations/1/disks", {"hostname": "pve3", "disks": [disk["key"]]})
+        report = {"token": tokens["live"], "disk": Path(disk["device"]).name}
+        await take(world, "stopped/wipe-erasing", "activity WHERE event = 'wipe.disk'", **report)
+
+
+async def data():
+    """Something of each kind that users keep in provd, and the interface with which they read it."""
+    async with (
+        running() as world,
+        httpx.AsyncClient(base_url=world.lab.public_url, trust_env=False) as browser,
+    ):
+        run = partial(run_command, world)
+        _, built = await world.whole_rebuild(world.machine(1))
+        assert built["outcome"] == "done"
+        await world.rebuild(await world.register(world.machine(2)))
+        await world.call("POST", "/api/operations/2/cancel")
+        newer = {} if IS_FIRST else {"profile": {"packages": ["htop"]}}
+        await world.register(world.machine(3), options=OPTIONS | newer)
+        await world.rebuild(await world.register(world.machine(4)))
+        if not IS_FIRST:
+            await world.call("PUT", "/api/hosts/1/protection", {"reason": "it has the photos"})
+        await browser.get("/ipxe/02-00-00-00-01-09")
+        upload = await world.call(
+            "POST", "/api/images/uploads", {"name": "new.iso", "size": 1 << 20}, expect=201
+        )
+        headers = {"Content-Type": "application/offset+octet-stream", "Upload-Offset": "0"}
+        await world.client.patch(f"/api/images/uploads/{upload['id']}", content=b"begin", headers=headers)
+        access = {name: (await run("token", "create", name))[1].strip() for name in ("valid", "revoked")}
+        await run("token", "revoke", "revoked")
+        used, access["link"] = [(await run("sign-in"))[1].strip().partition("token=")[2] for _ in range(2)]
+        access["cookie"] = (
+            (await browser.post("/sign-in", data={"token": used})).headers["set-cookie"].split(";")[0]
+        )
+
+        await world.stop()  # From now on, provd shows only what is stored.
+        await world.start()
+        lists = {path: await world.call("GET", f"/api/{path}") for path in LISTS}
+        await take(world, "data", access=access, lists=lists)
+        shutil.make_archive(OUT / "images", "zip", world.lab.directory / "state/images")
+        if not IS_FIRST:
+            await run("backup", "backup.db")
+            with closing(sqlite3.connect("backup.db")) as db:
+                snapshots.save(OUT / "backup.yaml", {"rows": snapshots.dump(db)[1]}, world.lab.directory)
+        write_lines("observed.txt", await observe(world, run, first_release=IS_FIRST))
+        if not IS_FIRST:
+            from compat.declared import declared
+            from provd.config.provisioning import load_config
+            from provd.wiring import open_parts
+
+            async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
+                write_lines("declared.txt", declared(parts))
+
+
+def write_lines(name, lines):
+    (OUT / name).write_text("".join(f"{line}\n" for line in sorted(set(lines))))
+
+
+if __name__ == "__main__":
+    assert Path(provd.__file__).is_relative_to(Path.cwd()), "another provd was imported"
+    later = () if IS_FIRST else (profile_and_renewal, create_cluster, wipe)
+    if IS_FIRST:  # Its lab waits too briefly for a busy machine.
+        sys.modules[open_world.__module__].PATIENCE = SECONDS
+    watch_tokens()
+    shutil.copytree("deploy/examples", OUT / "examples", ignore=shutil.ignore_patterns("*.conf"))
+    for scenario in (data, rebuild, rejoin, decommission, *later):
+        trio.run(scenario)

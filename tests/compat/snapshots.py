@@ -1,0 +1,115 @@
+"""The files of a recorded release. A snapshot is its database at one moment, and the lab at that moment."""
+
+import hashlib
+import json
+import re
+import shutil
+import sqlite3
+import time
+from contextlib import closing
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+
+import yaml
+
+RELEASES = sorted((Path(__file__).parent / "releases").glob("*"))
+FIRST = "0.1.0"
+SEALING_KEY = b"a sealing key for tests only ..."
+TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d")
+
+
+class Dumper(yaml.SafeDumper):
+    """Writes several lines as a block."""
+
+
+Dumper.add_representer(
+    str,
+    lambda dumper, text: dumper.represent_scalar(
+        "tag:yaml.org,2002:str", text, "|" if "\n" in text else None
+    ),
+)
+
+
+def dump(db):
+    """The SQL for its schema, and for its rows."""
+    schema, rows = [f"PRAGMA user_version = {db.execute('PRAGMA user_version').fetchone()[0]};"], []
+    for statement in db.iterdump():
+        if statement.startswith(("INSERT", "DELETE")):
+            rows.append(statement)
+        elif statement.startswith("CREATE"):
+            schema.append(statement)
+    return "\n".join(schema) + "\n", "\n".join(rows) + "\n"
+
+
+def save(file, snapshot, lab_directory):
+    text = yaml.dump(
+        {"at": int(time.time()), **snapshot}, Dumper=Dumper, sort_keys=False, allow_unicode=True, width=999
+    )
+    file.parent.mkdir(parents=True, exist_ok=True)
+    file.write_text(text.replace(str(lab_directory), "/lab"))
+
+
+def load(file, age=timedelta(seconds=5)):
+    """The snapshot with all times moved, as if it was taken `age` ago."""
+    text = file.read_text()
+    shift = datetime.now(UTC).replace(microsecond=0) - age - datetime.fromtimestamp(int(text.split()[1]), UTC)
+    return yaml.safe_load(
+        TIME.sub(lambda found: (datetime.fromisoformat(found[0]) + shift).isoformat(), text)
+    )
+
+
+def write_database(path, release, rows):
+    with closing(sqlite3.connect(":memory:")) as db, closing(sqlite3.connect(path)) as file:
+        db.executescript((release / "schema.sql").read_text())
+        # The rows already contain what the triggers would add.
+        triggers = db.execute("SELECT name, sql FROM sqlite_master WHERE type = 'trigger'").fetchall()
+        db.executescript("".join(f"DROP TRIGGER {name};" for name, _ in triggers))
+        db.executescript(rows + "".join(f"{sql};" for _, sql in triggers))
+        db.backup(file)
+
+
+def empty_state(world):
+    """Leave only the certificate and a known sealing key in the state directory. Returns the directory."""
+    state = world.lab.directory / "state"
+    shutil.rmtree(state / "images", ignore_errors=True)
+    for file in state.glob("provd.db*"):
+        file.unlink()
+    (state / "sealing.key").touch(mode=0o600)
+    (state / "sealing.key").write_bytes(SEALING_KEY)
+    return state
+
+
+def write_state(world, release, snapshot):
+    """As the release left it when it was stopped for an update."""
+    shutil.unpack_archive(release / "images.zip", empty_state(world) / "images")
+    write_database(world.database, release, snapshot["rows"])
+    pin_keys(world)
+    if release.name != FIRST:
+        [(row, at)] = world.rows("SELECT max(id), at FROM activity")
+        name = hashlib.sha256(bytes(world.database.resolve())).hexdigest()[:16]
+        marker = world.lab.directory / "run" / f"{name}.json"
+        marker.parent.mkdir(exist_ok=True)
+        marker.write_text(
+            json.dumps({"row": row, "at": at, "boot_seconds": time.clock_gettime(time.CLOCK_BOOTTIME)})
+        )
+
+
+def pin_keys(world):
+    """Each lab has new certificates and SSH host keys."""
+
+    def keys(root):
+        return json.dumps([file.read_text().strip() for file in Path(root).glob("etc/ssh/*_key.pub")])
+
+    with closing(sqlite3.connect(world.database)) as db, db:
+        for machine in world.machines:
+            db.execute(
+                "UPDATE hosts SET host_keys = ? WHERE mac = ? AND host_keys != '[]'",
+                [keys(machine.root), machine.mac],
+            )
+        for name, node in world.cluster.read().nodes.items():
+            db.execute(
+                """UPDATE cluster_members
+                      SET fingerprint = ?, ssh_host_keys = iif(ssh_host_keys = '[]', '[]', ?)
+                    WHERE name = ?""",
+                [world.cluster.fingerprint(name), keys(node.root), name],
+            )

@@ -1,0 +1,86 @@
+"""Everything that a release has stored is there after an update."""
+
+from datetime import timedelta
+
+import httpx
+import pytest
+
+from compat.observed import IMAGE
+from compat.snapshots import FIRST, RELEASES, load, write_database, write_state
+from endtoend.command import provd
+from provd.config.provisioning import load_config
+from provd.config.server_types import load_server_types
+from provd.domain.lifecycle import ALL_STATES
+from provd.store.database import open_store
+from provd.store.run_marker import RunMarker
+
+each_release = pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
+
+COMPUTED = {"expected", "expected_by", "attention", "usual", "memory_needed_mib"}
+"""These fields are not stored."""
+
+
+def assert_contains(now, before, path=""):
+    if isinstance(before, dict):
+        for key in before.keys() - COMPUTED:
+            assert_contains(now[key], before[key], f"{path}.{key}")
+    elif isinstance(before, list):
+        older = now[-len(before) :] if path.endswith(".activity") else now
+        for one, other in zip(older, before, strict=True):
+            assert_contains(one, other, f"{path}[]")
+    else:
+        assert now == before, path
+
+
+@each_release
+async def test_all_data_is_there(world, release):
+    snapshot = load(release / "data.yaml")
+    write_state(world, release, snapshot)
+    await world.start()
+    for path, before in snapshot["lists"].items():
+        assert_contains(await world.call("GET", f"/api/{path}"), before, path)
+
+    access = snapshot["access"]
+    async with httpx.AsyncClient(base_url=world.lab.public_url, trust_env=False) as client:
+        for headers, status in (
+            ({"Authorization": f"Bearer {access['valid']}"}, 200),
+            ({"Authorization": f"Bearer {access['revoked']}"}, 401),
+            ({"Cookie": access["cookie"]}, 200),
+        ):
+            assert (await client.get("/api/hosts", headers=headers)).status_code == status
+        assert (await client.post("/sign-in", data={"token": access["link"]})).status_code == 303
+    for page in ("/", "/hosts/1", "/hosts/3", "/ops/1", "/ops/2", "/ops/3", "/images"):
+        assert (await world.client.get(page)).status_code == 200, page
+    verified = await provd("image", "verify", IMAGE, config=world.lab.configuration)
+    assert verified.status == 0, verified.err
+
+
+@pytest.mark.parametrize("release", [one for one in RELEASES if one.name != FIRST], ids=lambda one: one.name)
+async def test_a_backup_is_restored(world, release, tmp_path):
+    snapshot, backup = load(release / "backup.yaml"), tmp_path / "backup.db"
+    write_database(backup, release, snapshot["rows"])
+    restored = await provd("restore", str(backup), "--yes", config=world.lab.configuration)
+    assert restored.status == 0, restored.err
+    await world.start()
+    before = load(release / "data.yaml")["lists"]["hosts"]["hosts"]
+    kept = [
+        {key: host[key] for key in ("hostname", "mac", "state", "options", "protected")} for host in before
+    ]
+    assert_contains((await world.call("GET", "/api/hosts"))["hosts"], kept)
+    running, *ended = (await world.call("GET", "/api/operations"))["operations"]
+    assert "restored" in running["paused"]
+    assert [one["outcome"] for one in ended] == ["cancelled", "done"]
+
+
+@each_release
+def test_the_example_files_are_valid(release):
+    assert load_config(release / "examples/provisioning.yaml", {}).server.public_url
+    assert load_server_types(release / "examples/server-types.yaml")
+
+
+def test_an_old_copy_of_the_first_release_continues_nothing(tmp_path):
+    release = RELEASES[0]
+    snapshot = load(release / "stopped/rebuild-joining.yaml", age=timedelta(days=2))
+    write_database(tmp_path / "provd.db", release, snapshot["rows"])
+    with open_store(tmp_path / "provd.db") as store:
+        assert RunMarker(tmp_path, store).doubt().paused == ALL_STATES

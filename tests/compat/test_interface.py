@@ -1,0 +1,52 @@
+"""Nothing that a release offered to programs disappears or changes its type."""
+
+import pytest
+
+from compat.declared import breaks, declared, fields
+from compat.observed import observe
+from compat.snapshots import FIRST, RELEASES, load, write_state
+from endtoend.command import provd
+from web.page_lab import register
+
+
+def assert_kept(file, current):
+    found = breaks(set(file.read_text().splitlines()), current)
+    assert not found, "\n".join([f"This breaks programs written for {file.parent.name}:", *found])
+
+
+async def test_the_declared_interface_is_kept(parts):
+    await register(parts, "pve1")
+    current = set(declared(parts))
+    for release in RELEASES[1:]:  # The first one had no OpenAPI document.
+        assert_kept(release / "declared.txt", current)
+
+
+@pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
+async def test_a_script_sees_what_it_saw(world, release):
+    async def run(*words):
+        ended = await provd(*words, config=world.lab.configuration)
+        print(words, ended.err)
+        return ended.status, ended.out
+
+    write_state(world, release, load(release / "data.yaml"))
+    await world.start()
+    assert_kept(release / "observed.txt", await observe(world, run, first_release=release.name == FIRST))
+
+
+TEXT, TEXT_OR_NULL = {"type": "string"}, {"type": ["string", "null"]}
+
+
+@pytest.mark.parametrize(
+    ("after", "is_input", "is_break"),
+    [
+        ({"properties": {"name": TEXT, "new": TEXT}}, False, False),
+        ({"properties": {"renamed": TEXT}}, False, True),
+        ({"properties": {"name": {"type": "integer"}}}, True, True),
+        ({"properties": {"name": TEXT_OR_NULL}}, False, True),
+        ({"properties": {"name": TEXT_OR_NULL}}, True, False),
+        ({"properties": {"name": TEXT, "new": TEXT}, "required": ["new"]}, True, True),
+    ],
+)
+def test_what_counts_as_a_break(after, is_input, is_break):
+    lines = [set(fields("Host", one, is_input=is_input)) for one in ({"properties": {"name": TEXT}}, after)]
+    assert bool(breaks(*lines)) is is_break

@@ -1,0 +1,179 @@
+"""An operation that a release has started finishes after an update."""
+
+from contextlib import asynccontextmanager
+
+import pytest
+
+from compat.replay import Replay
+from compat.snapshots import FIRST, RELEASES
+from endtoend.world import open_world
+from provd.domain.activity import Event
+
+FIRST_ONE = {"id": 1}
+"""The host, or its first operation."""
+
+
+def stopped(*names):
+    """Run the test for each release that has snapshots with these names."""
+    files = [file for release in RELEASES for name in names for file in release.glob(f"stopped/{name}.yaml")]
+    assert {file.stem for file in files} == set(names)
+    return pytest.mark.parametrize("file", files, ids=lambda file: f"{file.parents[1].name}-{file.stem}")
+
+
+@asynccontextmanager
+async def replayed(directory, file, members=2):
+    async with open_world(directory, members=members, trusted=True) as world:
+        replay = Replay(world, file.parents[1], file.stem)
+        await replay.serve()
+        yield world, replay
+
+
+async def finish(replay, operation=FIRST_ONE, *, can_erase=False):
+    """Only after 0.1.0 an operator has to act: resume what can erase, and confirm the machine."""
+    world = replay.world
+    if replay.release.name == FIRST:
+        if can_erase:
+            await resume(world)
+        await world.when(
+            lambda: world.events(operation),
+            lambda events: {Event.HOST_MACHINE_NEW, Event.OPERATION_DONE, Event.OPERATION_FAILED} & {*events},
+        )
+        for machine in (await world.call("GET", "/api/machines"))["machines"]:
+            await world.call("POST", "/api/hosts/1/machine", {"key": machine["key"]})
+    over = await world.until_over(operation)
+    assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(operation)
+    assert world.rows("SELECT * FROM locks") == []
+
+
+async def resume(world):
+    await world.reported(FIRST_ONE, Event.OPERATION_PAUSED, "updated from 0.1")
+    await world.call("POST", "/api/operations/1/resume")
+
+
+async def assert_rebuilt(world, replay):
+    assert (await world.host(FIRST_ONE))["state"] == "ready"
+    assert world.member_states()["pve3"]
+    assert replay.machine.wipes() == 1
+    assert not (replay.machine.root / "root/.ssh/authorized_keys2").exists()
+    cluster = world.cluster.read()
+    assert {guest.vmid: guest.node for guest in cluster.guests} == dict.fromkeys(
+        replay.snapshot["guests"], "pve3"
+    )
+    assert cluster.ha_maintenance == []
+
+
+@stopped("rebuild-draining", "rebuild-pxe_ready")
+async def test_a_member_that_still_runs_is_rebuilt(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_member()
+        await replay.update()
+        await finish(replay, can_erase=True)
+        await assert_rebuilt(world, replay)
+
+
+@stopped("rebuild-pxe_booted")
+async def test_an_installer_without_an_answer_file_gets_one(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.install("rebuild", "pxe_booted")
+        await replay.update()
+        if replay.release.name == FIRST:  # The reason of the pause asks for this.
+            await world.power_off(replay.machine)
+            await resume(world)
+            world.power_on(replay.machine)
+        await finish(replay)
+        await assert_rebuilt(world, replay)
+
+
+@stopped("rebuild-installing", "rebuild-installed", "rebuild-first_boot", "rebuild-joining", "rebuild-joined")
+async def test_an_erased_machine_becomes_a_member(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.install("rebuild", file.stem.removeprefix("rebuild-"))
+        if "join" in replay.snapshot:
+            await replay.join()
+        await replay.update()
+        await finish(replay)
+        await assert_rebuilt(world, replay)
+
+
+@stopped("rebuild-returning")
+async def test_the_guests_return(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_member()
+        await replay.update()
+        await finish(replay)
+        assert [guest.node for guest in world.cluster.read().guests] == ["pve3"]
+        assert replay.machine.wipes() == 0
+
+
+@stopped("rejoin")
+async def test_a_rejoin_uses_the_key_of_the_failed_rebuild(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.install("rejoin", "first_boot")
+        await replay.update()
+        await finish(replay, {"id": 2})
+        await assert_rebuilt(world, replay)
+
+
+@stopped("decommission")
+async def test_a_member_is_removed(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_member()
+        await replay.update()
+        await finish(replay, can_erase=True)
+        assert list(world.member_states()) == ["pve1", "pve2"]
+        assert replay.machine.wipes() == 0
+        await world.call("GET", "/api/hosts/1", expect=404)
+
+
+@stopped("profile")
+async def test_a_profile_is_applied(tmp_path, file):
+    async with replayed(tmp_path, file) as (_, replay):
+        await replay.run_member()
+        await replay.update()
+        await finish(replay, {"id": 2})
+        assert "ntp.example.org" in (replay.machine.root / "etc/chrony/sources.d/provd.sources").read_text()
+
+
+@stopped("renewal")
+async def test_a_renewal_ends(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_member()
+        await replay.update()
+        await finish(replay, {"id": 3})
+        await assert_rebuilt(world, replay)
+        await world.when(
+            lambda: world.call("GET", "/api/cluster/renewal"), lambda now: now["renewal"]["ended_at"]
+        )
+
+
+@stopped("create")
+async def test_a_cluster_is_created(tmp_path, file):
+    async with replayed(tmp_path, file, members=0) as (world, replay):
+        replay.machine = world.machine(3)
+        await replay.update()
+        world.power_on(replay.machine)
+        await finish(replay)
+        await assert_rebuilt(world, replay)
+        assert world.cluster.read().name == "home"
+
+
+@stopped("wipe-waiting", "wipe-erasing")
+async def test_a_wipe_gets_its_certificate(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        replay.machine = world.machine(3)
+        await replay.update()
+        if token := replay.snapshot.get("token"):  # The live system of the release sends its last report.
+            response = await world.client.post(
+                "/api/hosts/1/live-system/erasing",
+                content=f"{replay.snapshot['disk']} erased 100 overwrite",
+                headers={"Authorization": f"Bearer {token}"},
+            )
+            assert response.is_success
+        else:
+            world.power_on(replay.machine)
+            await world.reported(FIRST_ONE, Event.WIPE_UNDECIDED)
+            [disk] = (await world.call("GET", "/api/operations/1/certificate"))["disks"]
+            await world.call("POST", "/api/operations/1/disks", {"hostname": "pve3", "disks": [disk["key"]]})
+        await finish(replay)
+        [disk] = (await world.call("GET", "/api/operations/1/certificate"))["disks"]
+        assert disk["state"] == "erased"
