@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 from urllib.parse import parse_qs, urlsplit
 
 from provd.domain.text.secrets import Secret
-from provd.store import activity
+from provd.store import activity, operations
 from provd.store.database import Store, copy_before_update
 
 SCHEMA = 5
@@ -25,12 +25,16 @@ fi"""
 
 
 def last_activity_before_update(store: Store) -> datetime | None:
-    """None unless the database comes from 0.1, and nothing has happened since its update."""
+    """None unless the database comes from 0.1, and its running operations have logged nothing since."""
     copy = copy_before_update(store.path, SCHEMA)
-    newest = store.read(lambda db: activity.latest(db, 1))
-    if newest and copy.exists() and newest[0].at.timestamp() <= copy.stat().st_mtime:
-        return newest[0].at
-    return None
+    if not copy.exists():
+        return None
+    times = store.read(
+        lambda db: [
+            line.at for one in operations.active(db) for line in activity.latest(db, 1, operation_id=one.id)
+        ]
+    )
+    return max(times) if times and max(times).timestamp() <= copy.stat().st_mtime else None
 
 
 def answer_token(answer: bytes) -> Secret | None:
