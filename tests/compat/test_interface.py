@@ -8,9 +8,12 @@ from compat.snapshots import FIRST, RELEASES, load, write_state
 from endtoend.command import provd
 from web.page_lab import register
 
+CHANGED = {"POST /api/hosts: status 400"}
+"""Lines of 0.1.0 that 0.4.7 contradicts. `deploy/docs/upgrading.md` lists them."""
+
 
 def assert_kept(file, current):
-    found = breaks(set(file.read_text().splitlines()), current)
+    found = breaks(set(file.read_text().splitlines()) - CHANGED, current)
     assert not found, "\n".join([f"This breaks programs written for {file.parent.name}:", *found])
 
 
@@ -30,6 +33,9 @@ async def test_a_script_sees_what_it_saw(world, release):
 
     write_state(world, release, load(release / "data.yaml"))
     await world.start()
+    if release.name == FIRST:
+        await world.reported({"id": 3}, "operation.paused")
+        await world.call("POST", "/api/operations/3/resume")
     assert_kept(release / "observed.txt", await observe(world, run, first_release=release.name == FIRST))
 
 
