@@ -76,6 +76,7 @@ from provd.preflight.comeback import ComebackReader
 from provd.preflight.last_check import LastCheck
 from provd.preflight.member_reader import MemberReader
 from provd.preflight.protection import Protection
+from provd.preflight.restoration import RestorationReader
 from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
 from provd.progress.boot_trail import BootTrail
@@ -132,7 +133,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         member_machines = MemberMachines(store, connection, admin)
         leave, join = ClusterLeave(membership_lock, admin), ClusterJoin(membership_lock, admin)
         create = ClusterCreation(access, membership_lock, admin)
-        profiles, old_system = HostProfiles(server_types), OldSystem(admin, seal)
+        profiles = HostProfiles(server_types)
+        old_system = OldSystem(admin, seal, connection, store, profiles)
         live_system = await trio.to_thread.run_sync(build_system)
         installer_access = InstallerAccess(
             config,
@@ -154,6 +156,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             protection=protection,
             power=power,
             comeback=ComebackReader(config, admin, image_samples),
+            restoration=RestorationReader(config, old_system),
             members=member_machines,
             reader=MemberReader(admin, connection),
         )

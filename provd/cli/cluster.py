@@ -4,6 +4,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked
+from provd.cli.forecast import print_forecast, restore_option
 from provd.cli.operations import finish
 from provd.cli.output import (
     complete_host,
@@ -59,6 +60,7 @@ def create(
 @cluster.command()
 @click.argument("hosts", nargs=-1, shell_complete=complete_host)
 @click.option("--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart.")
+@restore_option
 @click.option("--between", "window", metavar="22:00-06:00", help="Start rebuilds only between these times.")
 @yes_option
 @output_option
@@ -67,6 +69,7 @@ def renew(
     client: Client,
     hosts: tuple[str, ...],
     restart_guests: bool,
+    restore: str | None,
     window: str | None,
     yes: bool,
     output: str,
@@ -80,6 +83,8 @@ def renew(
         "restart_guests": restart_guests,
         "window": window,
     }
+    if restore:  # An older daemon refuses the field.
+        request["restore"] = restore
     confirm_hosts(client, "/api/cluster/renewal", request, "Renew the cluster with {}, in this order?", yes)
     print_renewal(client.post("/api/cluster/renewal", request), output)
 
@@ -135,6 +140,8 @@ def confirm_hosts(client: Client, path: str, request: Json, question: str, yes: 
             raise Blocked(report["message"], report["checks"])
     for report in reports:
         click.echo(f"{report['hostname']}: erases {', '.join(report['disks'])}", err=True)
+        print_forecast(report, err=True)
+        print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
     confirm(question.format(", ".join(one["hostname"] for one in reports)), yes)
 
 

@@ -6,6 +6,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked, Failed, WrongUse
+from provd.cli.forecast import print_forecast, restore_option
 from provd.cli.operations import cancel_operation, finish
 from provd.cli.output import (
     age,
@@ -176,7 +177,7 @@ def add(
 @yes_option
 @click.pass_obj
 def adopt(client: Client, host: str, yes: bool) -> None:
-    """Store the settings of a running member, so that a rebuild restores them.
+    """Store the settings of a running member as its profile, where you can change them.
 
     Shows its network, DNS and time servers, kernel arguments and repositories, and asks for confirmation.
     """
@@ -193,7 +194,9 @@ def adopt(client: Client, host: str, yes: bool) -> None:
         click.secho(f"Not possible in a profile: {problem}", fg="yellow", err=True)
     confirm(f"Replace the options of {found['hostname']} with these?", yes)
     client.request("PATCH", path, {"options": present["options"]})
-    click.echo(f"A rebuild of {found['hostname']} restores these settings.")
+    click.echo(
+        f"A rebuild of {found['hostname']} uses these options, and its own files for all other settings."
+    )
 
 
 @host.command()
@@ -208,6 +211,7 @@ def adopt(client: Client, host: str, yes: bool) -> None:
     metavar="SERIAL",
     help="Install on this disk instead of the configured one. Repeat it for each disk of a RAID.",
 )
+@restore_option
 @test_option
 @click.option(
     "--trust-first-machine", is_flag=True, help="The first machine that answers joins without a confirmation."
@@ -225,6 +229,7 @@ def rebuild(
     restart_guests: bool,
     keep_entry: bool,
     disks: tuple[str, ...],
+    restore: str | None,
     test_minutes: int,
     trust_first_machine: bool,
     force: bool,
@@ -248,12 +253,15 @@ def rebuild(
     }
     if trust_first_machine:  # An older daemon refuses the field.
         body["trust_first_machine"] = True
+    if restore:
+        body["restore"] = restore
     if disks:
         body["disks"] = list(disks)
     report = client.post(path, body, dry_run="true")
     if lacks_password(report) and sys.stdin.isatty():
         body["cluster_password"] = click.prompt("Root password of the cluster", hide_input=True, err=True)
         report = client.post(path, body, dry_run="true")
+    print_forecast(report, err=True)
     if report["verdict"] == "blocked" and not (force and report["overridable"]):
         advice = " To rebuild it anyway, use --force." if report["overridable"] else ""
         raise Blocked(report["message"] + advice, report["checks"])
@@ -373,20 +381,24 @@ def unprotect(client: Client, host: str) -> None:
 @click.command()
 @host_argument
 @click.option("--drain/--no-drain", default=None, help="Check as if its guests moved to other members first.")
+@restore_option
 @password_option
 @output_option
 @click.pass_obj
-def preflight(client: Client, host: str, drain: bool | None, password: str | None, output: str) -> None:
+def preflight(
+    client: Client, host: str, drain: bool | None, restore: str | None, password: str | None, output: str
+) -> None:
     """Check whether a host can be rebuilt. Changes nothing.
 
     The exit code is 3 if a check blocks the rebuild.
     """
-    body = {"drain": drain, "cluster_password": password}
+    body = {"drain": drain, "cluster_password": password} | ({"restore": restore} if restore else {})
     report = client.post(f"/api/hosts/{client.host(host)['id']}/rebuild", body, dry_run="true")
     if output == "json":
         print_json(report)
     else:
         print_checks(report["checks"])
+        print_forecast(report)
         if report["disks"]:
             click.echo(f"A rebuild erases: {', '.join(report['disks'])}")
         click.echo(report["message"])

@@ -138,10 +138,10 @@ class ClusterAdmin:
                 return
         await self.run(leave_commands.delnode_command(name), avoid=name)
 
-    async def clean_up(self, name: str, stamp: str) -> CleanedUp:
+    async def clean_up(self, name: str, stamp: str, *, keep_settings: bool = False) -> CleanedUp:
         """Remove the files of a removed node in /etc/pve, after a backup."""
         async with self._shell(avoid=name) as (member, session):
-            done = await session.run(leave_commands.tidy_command(name, stamp))
+            done = await session.run(leave_commands.tidy_command(name, stamp, keep_settings=keep_settings))
             if done.exit_status not in (0, leave_commands.GUESTS_THERE):
                 raise _refused(member, "the clean-up", done)
         said = dict(line.partition(" ")[::2] for line in done.stdout.splitlines())

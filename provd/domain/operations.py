@@ -12,6 +12,7 @@ from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
 from provd.domain.hosts import HostId, OperationId, StaticAddress
 from provd.domain.installation.layout import Layout
+from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import REBUILD_STATES, State
 from provd.domain.machines.identity import Identity
 from provd.domain.machines.wipe import WipedDisk
@@ -130,6 +131,7 @@ class OperationOptions:
     machine: Identity | None = None
     """Of that member, if it has the MAC address of the host."""
     safeguards: Safeguards = Safeguards()
+    restore: Restore = Restore.ESSENTIALS
     kept_address: StaticAddress | None = None
     """The address of that member, which becomes an option of the host."""
     overridden: tuple[Check, ...] = ()

@@ -11,6 +11,7 @@ from provd.domain.checks import Check
 from provd.domain.disks.names import parse_disk
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import HostId
+from provd.domain.installation.restore import Restore
 from provd.domain.operations import (
     LONGEST_TEST_MINUTES,
     Guests,
@@ -50,6 +51,8 @@ class RebuildRequest:
     trust_first_machine: bool = False
     """In this rebuild, the first machine that answers with the host's MAC address joins the cluster without a
     confirmation. A machine with another serial number than the known one is still refused."""
+    restore: Restore | None = None
+    """What a member gets back. Default: `essentials`, or the choice of a rebuild that is not complete."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -77,6 +80,7 @@ class RebuildStarter:
             restart_guests=request.restart_guests,
             keep_entry=request.keep_entry,
             disks=request.disks,
+            restore=request.restore,
         )
         return run_checks(facts), facts
 
@@ -103,11 +107,19 @@ class RebuildStarter:
             self.passwords.give(operation.id, request.cluster_password)
         return operation
 
-    async def check_member(self, host_id: HostId, *, restart_guests: bool) -> tuple[PreflightReport, Facts]:
-        return await self.check(host_id, RebuildRequest(drain=True, restart_guests=restart_guests))
+    async def check_member(
+        self, host_id: HostId, *, restart_guests: bool, restore: Restore
+    ) -> tuple[PreflightReport, Facts]:
+        return await self.check(
+            host_id, RebuildRequest(drain=True, restart_guests=restart_guests, restore=restore)
+        )
 
-    async def start_member(self, host_id: HostId, by: str, *, restart_guests: bool) -> Operation:
-        return await self.start(host_id, RebuildRequest(drain=True, restart_guests=restart_guests), by)
+    async def start_member(
+        self, host_id: HostId, by: str, *, restart_guests: bool, restore: Restore
+    ) -> Operation:
+        return await self.start(
+            host_id, RebuildRequest(drain=True, restart_guests=restart_guests, restore=restore), by
+        )
 
 
 def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -> OperationOptions:
@@ -123,8 +135,9 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -
         layout=facts.host.layout,
         system_disks=facts.disk_selection,
         kept_address=kept_address(facts),
+        restore=facts.restoration.restore,
         overridden=report.blockers,
-        safeguards=_safeguards(facts, report.blockers, forced=request.force is not None),
+        safeguards=_safeguards(facts, report.blockers),
     )
 
 
@@ -134,12 +147,12 @@ def check_selection(host_ids: Sequence[HostId]) -> None:
         raise Invalid("select at least one host, and each only once", "hosts")
 
 
-def _safeguards(facts: Facts, overridden: Sequence[Check], *, forced: bool) -> Safeguards:
+def _safeguards(facts: Facts, overridden: Sequence[Check]) -> Safeguards:
     ceph = runs_ceph(facts)
     return Safeguards(
         ceph=ceph,
         overridden=tuple(check.name for check in overridden),
-        saved_settings=ceph or (facts.machine is not None and not forced),
+        saved_settings=ceph or facts.restoration.needs_snapshot,
         no_guests=all(check.name != "guests" for check in overridden),
     )
 

@@ -26,6 +26,7 @@ from provd.domain.cluster.renewal import (
 )
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, ProvdError, StoreUnavailable
 from provd.domain.hosts import Host, HostId
+from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind, Operation
 from provd.operations.rebuild import check_selection
 from provd.preflight.facts import Facts
@@ -46,10 +47,12 @@ class MemberStarter(Protocol):
     """Starts a kind of operation for a renewal."""
 
     async def check_member(
-        self, host_id: HostId, *, restart_guests: bool
+        self, host_id: HostId, *, restart_guests: bool, restore: Restore
     ) -> tuple[PreflightReport, Facts]: ...
 
-    async def start_member(self, host_id: HostId, by: str, *, restart_guests: bool) -> Operation: ...
+    async def start_member(
+        self, host_id: HostId, by: str, *, restart_guests: bool, restore: Restore
+    ) -> Operation: ...
 
 
 @frozen(kw_only=True)
@@ -60,6 +63,8 @@ class RenewalRequest:
     """Allow provd to shut down guests that cannot migrate live, to move them and to start them again."""
     window: Annotated[Window, Window.parse] | None = None
     """Start rebuilds only between these times."""
+    restore: Restore = Restore.ESSENTIALS
+    """What each member gets back."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -90,7 +95,7 @@ class ClusterRenewer:
             )
         check = self.starters[kind].check_member
         return [
-            await check(host.id, restart_guests=request.restart_guests)
+            await check(host.id, restart_guests=request.restart_guests, restore=request.restore)
             for host in await self._in_order(request, kind)
         ]
 
@@ -107,6 +112,7 @@ class ClusterRenewer:
                 started_by=by,
                 restart_guests=request.restart_guests,
                 window=request.window,
+                restore=request.restore,
                 at=change.at,
                 kind=kind,
             )
@@ -205,7 +211,12 @@ class ClusterRenewer:
                 return ""
             start = self.starters[renewal.kind].start_member
             try:
-                await start(turn.host_id, renewal.started_by, restart_guests=renewal.restart_guests)
+                await start(
+                    turn.host_id,
+                    renewal.started_by,
+                    restart_guests=renewal.restart_guests,
+                    restore=renewal.restore,
+                )
                 return ""
             except StoreUnavailable:
                 raise

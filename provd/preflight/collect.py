@@ -19,6 +19,7 @@ from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.boot_mode import BootMode
+from provd.domain.installation.restore import Restore
 from provd.domain.machines.power import PowerDriver, PowerFailed
 from provd.domain.text.secrets import Secret
 from provd.installer.plan import plan_or_reason
@@ -27,6 +28,7 @@ from provd.preflight.comeback import ComebackReader
 from provd.preflight.facts import Credentials, ExternalInstaller, Facts, OtherHost
 from provd.preflight.member_reader import MemberReader
 from provd.preflight.protection import Protection
+from provd.preflight.restoration import RestorationReader
 from provd.profile.apply import HostProfiles
 from provd.store import hosts, images, operations
 from provd.store.cluster import departures
@@ -69,6 +71,7 @@ class Preflight:
         protection: Protection,
         power: PowerControl,
         comeback: ComebackReader,
+        restoration: RestorationReader,
         members: MemberMachines,
         reader: MemberReader,
         boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
@@ -85,6 +88,7 @@ class Preflight:
         self.comeback = comeback
         self._members = members
         self._reader = reader
+        self._restoration = restoration
         self._boot_mode = boot_mode
 
     async def collect(
@@ -97,6 +101,7 @@ class Preflight:
         keep_entry: bool = False,
         new_cluster: str = "",
         disks: tuple[str, ...] = (),
+        restore: Restore | None = None,
     ) -> Facts:
         """The facts for `run_checks`. `drain` None: as configured. Raises `NotFound`.
 
@@ -126,7 +131,7 @@ class Preflight:
         planned = self._access.created
         if planned is not None and not planned.exists and self._access.joins(host):
             new_cluster = planned.name
-        return evolve(
+        facts = evolve(
             facts,
             migrations=await self._migrations(facts),
             machine=machine.identity if machine is not None else None,
@@ -141,6 +146,7 @@ class Preflight:
             away=facts.away | changing,  # a change that ended meanwhile may still show in the response
             new_cluster=new_cluster,
         )
+        return await self._restoration.add_to(facts, restore, password)
 
     async def look_up(self, host: Host, password: Secret | None) -> Lookup:
         """Ask the cluster, and search the machine of `host` among its members."""
@@ -150,6 +156,7 @@ class Preflight:
         """Only the facts for `LastCheck`. `image` is that of the running rebuild."""
         survey = await self._ask(host, password)
         facts = self._store.read(lambda db: self._facts(db, host.id, survey, password, None, ()))
+        facts = await self._restoration.add_snapshot_to(facts)
         return evolve(facts, comeback=await self.comeback.read(host, facts.cluster, image, password))
 
     def _facts(

@@ -19,10 +19,14 @@ from provd.domain.installation.boot_mode import BootMode
 from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.installation.products import Product
 from provd.domain.installation.profile import NO_PROFILE, Profile
+from provd.domain.installation.restore import Restore
 from provd.domain.machines.hardware import Disk, Hardware
 from provd.domain.machines.identity import Identity
 from provd.domain.machines.power import PowerDriver
 from provd.preflight.comeback import Comeback
+from provd.profile.restore.forecast import Forecast
+from provd.profile.restore.plan import Plan
+from provd.profile.restore.settings import Settings
 
 AUDITOR = "Give the API token the role PVEAuditor on / with propagation, or enter the root password."
 
@@ -50,6 +54,36 @@ class ExternalInstaller:
     """The installer comes from another web server."""
 
     url: str
+
+
+@frozen(kw_only=True)
+class Restoration:
+    """What the new system would get from the old one."""
+
+    restore: Restore = Restore.ESSENTIALS
+    present: Settings | None = None
+    """The running member. The plan is for an earlier snapshot if that is not restored yet."""
+    unread: str = ""
+    """Why provd could not read the old system."""
+    plan: Plan | None = None
+    forecast: Forecast | None = None
+    links: Mapping[int, str] = MappingProxyType({})
+    """The corosync links of the old system."""
+    script_problem: str = ""
+
+    @property
+    def needs_snapshot(self) -> bool:
+        """Whether the operator was told that files of the running member come back."""
+        return self.present is not None and self.restore is not Restore.CLEAN
+
+    def restores(self, file: str) -> bool:
+        """Whether a file of the running member comes back with its present content."""
+        path, plan = file.lstrip("/"), self.plan
+        if plan is None or self.present is None or path not in plan.topics.keys() & plan.old.files.keys():
+            return False
+        return not plan.obstacle(path, plan.old.release) and plan.old.files[path] == self.present.files.get(
+            path
+        )
 
 
 @frozen(kw_only=True)
@@ -106,6 +140,7 @@ class Facts:
     keep_entry: bool = False
     """Its entry in the cluster is kept, so its vote stays expected."""
     comeback: Comeback = Factory(Comeback)
+    restoration: Restoration = Factory(Restoration)
 
     # --- derived ---
 

@@ -20,6 +20,7 @@ from provd.preflight.checks import (
     network,
     old_system,
     quorum,
+    restore,
     workload,
 )
 from provd.preflight.facts import Facts
@@ -44,7 +45,8 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     old_system.keys,
     workload.storage,
     workload.backups,
-    workload.settings,
+    restore.settings,
+    restore.script,
     workload.rules,
     # Can the cluster do without it?
     cluster.reached,

@@ -7,14 +7,33 @@ from typing import Annotated, TypedDict
 from provd.domain.checks import Check, CheckView, Result, check_view
 from provd.domain.disks.recognition import stable_name
 from provd.domain.hosts import HostId
+from provd.domain.installation.restore import Restore
+from provd.preflight.checks.restore import lists
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport
+from provd.profile.restore.forecast import Forecast, Item
 from provd.store.database import timestamp
 
 
 class PreflightCheckView(CheckView):
     overridable: bool
     """A rebuild can be started anyway, with the host's name in `force`."""
+
+
+class ForecastItemView(TypedDict):
+    text: str
+    """One line for people, with the first names."""
+    title: str
+    names: Sequence[str]
+    size: int | None
+    """In bytes."""
+    blocks: bool
+
+
+class ForecastView(TypedDict):
+    comes_back: Sequence[ForecastItemView]
+    changes: Sequence[ForecastItemView]
+    lost: Sequence[ForecastItemView]
 
 
 class PreflightView(TypedDict):
@@ -35,6 +54,9 @@ class PreflightView(TypedDict):
     drain: bool
     can_drain: bool
     restart_guests: bool
+    restore: Restore
+    forecast: ForecastView | None
+    """What becomes of the old system, if there is one."""
     steps: Sequence[str]
     """What the operation would do, in order. Empty in a check of several hosts."""
     checks: Sequence[PreflightCheckView]
@@ -58,9 +80,27 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "can_drain": facts.credentials.ssh_key and facts.member is not None,
         "restart_guests": facts.restart_guests,
         "steps": steps,
+        "restore": facts.restoration.restore,
+        "forecast": _forecast_view(found) if (found := lists(facts)) else None,
         "checks": [preflight_check_view(check) for check in report.checks],
     }
 
 
 def preflight_check_view(check: Check) -> PreflightCheckView:
     return {**check_view(check), "overridable": check.blocks and not check.final}
+
+
+def _forecast_view(found: Forecast) -> ForecastView:
+    def views(items: Sequence[Item]) -> Sequence[ForecastItemView]:
+        return [
+            {
+                "text": str(one),
+                "title": one.heading,
+                "names": one.names,
+                "size": one.size,
+                "blocks": one.breaks,
+            }
+            for one in items
+        ]
+
+    return {"comes_back": views(found.comes_back), "changes": views(found.changes), "lost": views(found.lost)}

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from functools import partial
+from pathlib import Path
 
 import trio
 from attrs import frozen
@@ -27,6 +28,11 @@ from provd.store.host_changes import Change
 @frozen
 class HostProfiles:
     server_types: ServerTypes
+
+    @property
+    def scripts(self) -> Path:
+        """The directory with the operator's own scripts. A profile cannot name any other file."""
+        return self.server_types.path.with_name("scripts")
 
     def of(self, host: Host) -> Profile:
         """As it is now. Without its server type, a host has only its own settings.

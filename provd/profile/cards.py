@@ -1,7 +1,7 @@
 """The network cards of a running member, and their names in a new installation.
 
 The interactive installers pin names like nic0 with link files. provd installs without them, so udev derives
-the names from the hardware (systemd.net-naming-scheme(7)).
+the names from the hardware (systemd.net-naming-scheme(7)). The old names come back with the network files.
 """
 
 from collections.abc import Mapping, Sequence

@@ -4,17 +4,22 @@ ZFS pools contain the name of their host. LVM activates its volume groups by its
 back with the entries of the old /etc/fstab, and with the mount units of directories from Proxmox VE's pages.
 """
 
-import re
 from collections.abc import Iterator, Sequence
 
 from provd.domain.errors import ProfileFailed
-from provd.profile.old_system import Settings
+from provd.profile.restore.archive import encode
+from provd.profile.restore.mounts import Mount, unescape
 from provd.profile.scripts import Run, run_script
 
 # The rebuilt host has its old name but another host ID, so zpool(8) asks for -f. Pools of other hosts, which
 # may see the same disks, stay alone. So do pools with a root file system, which would hide the present one.
 _IMPORT = """\
 imported= failed=
+for volume in $(awk '!/^ *#/ && NF && !/noauto/ { print $1 }' "$r/etc/crypttab" 2>/dev/null); do
+    systemctl daemon-reload
+    timeout 60 systemctl --no-ask-password start "systemd-cryptsetup@$(systemd-escape "$volume")" >&2 ||
+        failed="$failed $volume was not unlocked."
+done
 for id in $(zpool import 2>/dev/null | sed -n 's/^ *id: //p'); do
     if ! said="$(zpool import -N "$id" 2>&1)"; then
         case "$said" in
@@ -28,6 +33,8 @@ for id in $(zpool import 2>/dev/null | sed -n 's/^ *id: //p'); do
         zpool export "$pool"
         continue
     fi
+    zfs get -rH -t filesystem,volume -o name,value keylocation "$pool" | sed -n 's|.file://.*||p' |
+        while read -r dataset; do zfs load-key "$dataset" >&2; done
     zfs mount -a >&2
     imported="$imported $pool"
 done
@@ -35,43 +42,32 @@ done
 echo $imported
 """
 
-# A device that is missing was on an erased disk.
-_PRESENT = """\
-case "$1" in
-    /*) [ -e "$1" ] ;;
-    *) findfs "$1" >/dev/null 2>&1 ;;
-esac || exit 0
+# The entry comes as input, because it may have a password. It stays if the mount fails, for the next start.
+_MOUNT = """\
+fstab="$r/etc/fstab" entry="$(cat)"
+if ! awk '!/^ *#/ { print $3 == "swap" ? $1 : $2 }' "$fstab" 2>/dev/null | grep -qxF -- "$1"; then
+    printf '%s\\n' "$entry" >>"$fstab" && systemctl daemon-reload && printf '%s\\n' "$2" || exit
+fi
+[ "$3" != swap ] || exec swapon --all --ifexists
+mkdir -p "$r$2" || exit
+[ "$3" = later ] || mountpoint -q "$2" || timeout 60 mount --fstab "$fstab" --target "$2" >&2
 """
 
-# nofail: a host must start without a data disk.
-_MOUNT = f"""\
-{_PRESENT}
-fstab="$r/etc/fstab"
-grep -q "^[^#]*[[:space:]]$2[[:space:]]" "$fstab" && exit
-mkdir -p "$r$2" && mount -o "$4" "$1" "$r$2" >&2 || exit
-echo "$1 $2 $3 $4,nofail 0 2" >>"$fstab" && systemctl daemon-reload && echo "$2"
+_ENABLE = """\
+unit="$r/etc/systemd/system/$1"
+if [ ! -e "$unit" ]; then
+    mkdir -p "${unit%/*}" && cat >"$unit" && systemctl daemon-reload && printf '%s\\n' "$1" || exit
+fi
+[ "$2" = later ] || timeout 60 systemctl enable --now "$1" >&2
 """
 
-_ENABLE = f"""\
-{_PRESENT}
-unit="$r/etc/systemd/system/$2"
-[ ! -e "$unit" ] || exit 0
-printf '%s' "$3" >"$unit" && systemctl daemon-reload && systemctl enable --now "$2" >&2 && echo "$2"
-"""
 
-_DEVICE = r"(?:UUID=|LABEL=|PARTUUID=|PARTLABEL=|/dev/disk/)\S+"
-"""Names that stay the same in another system."""
-
-_OWN = frozenset({"/", "/boot", "/boot/efi", "/usr", "/var", "none", "swap"})
-"""Directories of the new system itself."""
-
-
-async def import_data_disks(run: Run, old: Settings | None) -> str:
+async def import_data_disks(run: Run, mounts: Sequence[Mount]) -> str:
     """Returns the pools, directories and units. Raises `ProfileFailed`."""
     found, failures = [], []
-    for script in _scripts(old):
+    for script, text in _scripts(mounts):
         try:
-            found.append(await run_script(run, *script))
+            found.append(await run_script(run, *script, stdin=encode(text)))
         except ProfileFailed as exc:  # the other disks do not depend on it
             failures.append(str(exc))
     if failures:
@@ -79,23 +75,16 @@ async def import_data_disks(run: Run, old: Settings | None) -> str:
     return ", ".join(filter(None, found))
 
 
-def _scripts(old: Settings | None) -> Iterator[Sequence[str]]:
-    """Each with its arguments."""
-    yield (_IMPORT,)
-    if old is None:
-        return
-    for entry in fstab_entries(old.read("etc/fstab")):
-        yield _MOUNT, *entry
-    for name in sorted(old.files):
-        if re.fullmatch(r"/etc/systemd/system/[\w.@\\-]+\.mount", name):
-            text = old.read(name.lstrip("/"))
-            if device := re.search(rf"^What=({_DEVICE})$", text, re.MULTILINE):
-                yield _ENABLE, device[1], name.rpartition("/")[2], text
-
-
-def fstab_entries(text: str) -> Iterator[Sequence[str]]:
-    """Device, directory, type and options of the file systems on local disks, except those of the system."""
-    for line in text.splitlines():
-        entry = line.split()[:4]
-        if len(entry) == 4 and re.fullmatch(_DEVICE, entry[0]) and entry[1] not in _OWN:
-            yield entry
+def _scripts(mounts: Sequence[Mount]) -> Iterator[tuple[Sequence[str], str]]:
+    """Each with its arguments, and its input."""
+    yield (_IMPORT,), ""
+    for mount in mounts:
+        # CephFS and the storages in /mnt/pve exist only after the join.
+        needs_cluster = "ceph" in mount.type or mount.source.startswith("/mnt/pve/")
+        when = "later" if needs_cluster or "noauto" in mount.options else "now"
+        if mount.unit:
+            yield (_ENABLE, mount.unit, when), mount.text
+        elif mount.type == "swap":
+            yield (_MOUNT, mount.source, mount.source, "swap"), mount.line
+        else:
+            yield (_MOUNT, mount.target, unescape(mount.target), when), mount.line

@@ -19,6 +19,11 @@ TRIAL_SECONDS = 90
 ATTEMPT_SECONDS = 10.0
 """Time limit for one attempt to reach the host: without a network, it does not refuse connections."""
 
+NETWORK_IN_USE = (
+    "a wrong network could cost the cluster its quorum, and HA would reset nodes: move the HA "
+    "services of this node away and bring all members online, or change the network yourself"
+)
+
 _PATHS = 'conf="${PROVD_ROOT:-}/etc/network/interfaces" d="${PROVD_ROOT:-}/run/provd-network"\n'
 
 # Either provd or the host moves interfaces.provd-new away, and so decides which network stays. `ifreload`
@@ -98,10 +103,7 @@ async def check_network(run: Run, interfaces: Sequence[Interface]) -> str:
             return ""
     except Invalid as exc:
         raise ProfileFailed(str(exc)) from exc
-    raise ProfileFailed(
-        "a wrong network could cost the cluster its quorum, and HA would reset nodes: move the HA "
-        "services of this node away and bring all members online, or change the network yourself"
-    )
+    raise ProfileFailed(NETWORK_IN_USE)
 
 
 async def set_up_network(run: Run, interfaces: Sequence[Interface], *, seconds: int = TRIAL_SECONDS) -> str:

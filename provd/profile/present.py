@@ -6,12 +6,16 @@ from collections.abc import Mapping, Sequence
 from attrs import evolve, frozen
 
 from provd.cluster.ssh.shell import shell
-from provd.domain.errors import Invalid, ProfileFailed
+from provd.domain.errors import ProfileFailed
 from provd.domain.hosts import HostOptions, StaticAddress
-from provd.domain.installation.network import Management, Special, find_management
+from provd.domain.installation.network import Management, Special
 from provd.domain.installation.profile import NO_PROFILE, Profile
 from provd.domain.text.input_parser import InputErrors, new_parser, parse, show_path
-from provd.profile.cards import Card, read_cards
+from provd.profile.cards import read_cards
+from provd.profile.restore import network as restored
+from provd.profile.restore.archive import Entry
+from provd.profile.restore.interfaces import MAIN, stanzas
+from provd.profile.restore.settings import Settings
 from provd.profile.scripts import Run
 
 _READ = """\
@@ -26,6 +30,11 @@ echo ---
 cat proc/cmdline
 echo ---
 grep -hs '^[^#]*pve-no-subscription' etc/apt/sources.list etc/apt/sources.list.d/*
+echo ---
+for file in $(sed -n 's|^source-directory *\\(.*\\)|\\1/*|p; s|^source  *||p' etc/network/interfaces |
+    sed 's|^[^/]|/etc/network/&|; s|^|.|'); do
+    [ "${file##*/}" = sdn ] || grep -ls iface "$file" | cut -c 2-
+done
 """
 
 _LISTS = frozenset({"bridge_ports", "bond_slaves"})
@@ -50,17 +59,20 @@ class Present:
 async def read_present(run: Run, options: HostOptions) -> Present:
     """Raises `ProfileFailed`."""
     output = (await run(shell(_READ))).stdout.split("---\n")
-    if len(output) != 5:
+    if len(output) != 6:
         raise ProfileFailed("the host did not report its settings")
-    network, dns, ntp, arguments, free = output
-    try:
-        management = find_management(network)
-    except Invalid as exc:
-        raise ProfileFailed(str(exc)) from exc
-    interfaces, problems = _interfaces(_with_new_names(network, await read_cards(run)), management)
+    network, dns, ntp, arguments, free, included = output
+    renamed = restored.renamed(network, {card.name: card.new_name for card in await read_cards(run)})
+    system = Settings({MAIN: Entry.of(renamed)})
+    if (static := restored.static_address(system)) is None:
+        raise ProfileFailed("no interface in /etc/network/interfaces has an address and a gateway")
+    management = Management(static.cidr, static.gateway)
+    interfaces, problems = _interfaces(renamed, management)
+    problems += included.splitlines()
     own_arguments = [word for word in arguments.split() if not _USUAL_ARGUMENTS.fullmatch(word)]
     given = {
-        "network": interfaces,
+        # A rebuild restores the files themselves, unless the profile has a network.
+        "network": None if problems else interfaces,
         "dns": dns.split(),
         "ntp": ntp.split() or None,
         "kernel_arguments": own_arguments or None,
@@ -78,32 +90,23 @@ async def read_present(run: Run, options: HostOptions) -> Present:
     return Present(
         options=evolve(options, address=address, profile=profile),
         problems=problems,
-        management_ports=_management_ports(interfaces),
+        management_ports=restored.management_ports(system),
     )
-
-
-def _with_new_names(network: str, cards: Sequence[Card]) -> str:
-    """An interfaces file with the names that the cards get in a new installation."""
-    names = {card.name: card.new_name for card in cards}
-    return re.sub(r"[\w-]+", lambda word: names.get(word[0]) or word[0], network)
-
-
-def _management_ports(interfaces: Sequence[Mapping[str, object]]) -> frozenset[str]:
-    found = {str(one["name"]) for one in interfaces if one.get("address") is Special.MANAGEMENT}
-    for key in ("bridge_ports", "bond_slaves"):
-        for interface in interfaces:
-            if interface["name"] in found and isinstance(ports := interface.get(key), list):
-                found.update(ports)
-    return frozenset(found)
 
 
 def _interfaces(text: str, management: Management) -> tuple[Sequence[Mapping[str, object]], list[str]]:
     """The interfaces in the form of a profile, and the settings that a profile cannot have."""
-    found, problems = [], []
-    for block in re.split(r"^(?=iface\s)", text, flags=re.MULTILINE)[1:]:
-        name = block.split()[1]
+    found: list[dict[str, object]] = []
+    problems = []
+    for stanza in stanzas(text):
+        name = stanza.name
         interface: dict[str, object] = {"name": name}
-        for option, value in re.findall(r"^[ \t]+([a-z][\w-]*)[ \t]+(.*\S)", block, re.MULTILINE):
+        if stanza.method not in ("", "static", "manual", "loopback") or any(
+            one["name"] == name for one in found
+        ):
+            problems.append(f"{name}: {' '.join([stanza.method, *stanza.values('address')])}")
+            continue
+        for option, value in stanza.options:
             key = option.replace("-", "_")
             if (key, value) == ("address", str(management.address)):
                 interface[key] = Special.MANAGEMENT

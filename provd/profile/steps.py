@@ -2,6 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Iterator, Sequence
 from functools import partial
+from pathlib import Path
 
 from attrs import frozen
 
@@ -9,11 +10,11 @@ from provd.domain.cluster.snapshot import CephServices
 from provd.domain.installation.network import Interface
 from provd.domain.installation.profile import Profile, Repositories
 from provd.domain.lifecycle import State
-from provd.profile import scripts
+from provd.profile import own_script, scripts
 from provd.profile.ceph import start_ceph
 from provd.profile.data_disks import import_data_disks
 from provd.profile.network import set_up_network
-from provd.profile.old_system import Settings
+from provd.profile.restore.mounts import Mount
 from provd.profile.scripts import Run, run_script
 
 
@@ -40,10 +41,10 @@ def network_step(interfaces: Sequence[Interface]) -> Step:
     )
 
 
-def data_disks_step(old: Settings | None) -> Step:
+def data_disks_step(mounts: Sequence[Mount]) -> Step:
     return Step(
         title="data disks",
-        take=partial(import_data_disks, old=old),
+        take=partial(import_data_disks, mounts=mounts),
         advice="The data is untouched. Check `zpool import` and /etc/fstab on the host",
         seconds=600,
     )
@@ -55,6 +56,16 @@ def ceph_step(profile: Profile, old: CephServices) -> Step:
         take=start_ceph(old.release, old.daemons, profile.repositories or Repositories.NO_SUBSCRIPTION),
         advice="The data of its OSDs is untouched. Continue as in deploy/docs/profile.md#ceph",
         seconds=1200,
+        state=State.JOINING,
+    )
+
+
+def script_step(path: Path) -> Step:
+    return Step(
+        title="script",
+        take=partial(own_script.run_on_host, path=path),
+        advice="Its output is in /var/log/provd-script.log on the host",
+        seconds=1800,
         state=State.JOINING,
     )
 

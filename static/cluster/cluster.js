@@ -20,8 +20,8 @@ async function check(path, form, fields, next) {
 
 wireForm("create-form", ({ name, test_minutes: minutes }) =>
   check("/api/cluster/create", "create-form", { name, test_minutes: Number(minutes) }, () => location.assign("/")));
-wireForm("renew-form", ({ window, restart_guests }) =>
-  check("/api/cluster/renewal", "renew-form", { window, restart_guests: Boolean(restart_guests) }, refresh));
+wireForm("renew-form", ({ window, restore, restart_guests }) =>
+  check("/api/cluster/renewal", "renew-form", { window, restore, restart_guests: Boolean(restart_guests) }, refresh));
 wireForm("confirm-form", () => confirmed());
 wireForm("forget-form", async ({ name }) => {
   await call("DELETE", `/api/cluster/create?name=${encodeURIComponent(name)}`);

@@ -34,12 +34,14 @@ export function wireRebuild(id) {
 
   byId("open-rebuild").addEventListener("click", () => {
     for (const name of CHOICES) delete choices[name];
+    choices.restore = byId("rebuild-restore")?.value ?? "everything";
     check();
   });
   dialog.addEventListener("click", ({ target }) => target.closest("#check-again") && check());
   dialog.addEventListener("change", ({ target }) => {
     if (CHOICES.includes(target.name)) choices[target.name] = target.checked;
-    if ([...CHOICES, "cluster_password"].includes(target.name)) check();
+    if (target.name === "restore") choices.restore = target.value;
+    if ([...CHOICES, "restore", "cluster_password"].includes(target.name)) check();
   });
 
   wireForm("rebuild-form", async ({ cluster_password: password, test_minutes: minutes, trust_first_machine: trust, force }) => {

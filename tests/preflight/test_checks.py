@@ -36,8 +36,9 @@ from provd.domain.lifecycle import State
 from provd.domain.machines.hardware import Disk, Hardware, Link
 from provd.domain.machines.identity import Identity
 from provd.domain.machines.power import Ipmi
-from provd.preflight.facts import Credentials, ExternalInstaller, Facts, OtherHost
+from provd.preflight.facts import Credentials, ExternalInstaller, Facts, OtherHost, Restoration
 from provd.preflight.preflight import PreflightReport, run_checks
+from provd.profile.restore.forecast import Forecast, Item
 
 NOW = datetime(2026, 11, 22, 12, tzinfo=UTC)
 MAC = Mac("02:00:00:00:00:03")
@@ -109,6 +110,7 @@ SURVEY = Survey(
     releases={f"pve{number}": "9.1.4" for number in range(1, 6)},
 )
 GOOD = Facts(
+    restoration=Restoration(forecast=Forecast()),
     at=NOW,
     host=host(),
     server_type=None,
@@ -277,8 +279,14 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("network", with_network("eno1"), OK, "vmbr0"),
     ("network", with_network("eno7"), BLOCKED, "eno7"),
     ("network", lab(2, it=with_network("eno7")), WARNING, "eno7"),
-    ("settings", evolve(GOOD, machine=None), WARNING, "cluster_ssh_key_file"),
-    ("settings", GOOD, OK, "packages"),
+    ("settings", evolve(GOOD, restoration=Restoration()), WARNING, "could not read"),
+    ("settings", evolve(GOOD, restoration=Restoration(unread="timeout")), UNKNOWN, "clean system"),
+    (
+        "settings",
+        evolve(GOOD, restoration=Restoration(forecast=Forecast(lost=[Item("hook", breaks=True)]))),
+        BLOCKED,
+        "Hook",
+    ),
     ("power", GOOD, OK, "IPMI (10.0.0.203)"),
     ("power", evolve(GOOD, power="no route to host"), WARNING, "no route to host"),
     ("nic", GOOD, OK, "eno1"),

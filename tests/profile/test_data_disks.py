@@ -10,8 +10,9 @@ from archives import archive_of
 from fake_root import FakeRoot
 from namespaces import needs_namespaces
 from provd.domain.errors import ProfileFailed
-from provd.profile.data_disks import fstab_entries, import_data_disks
-from provd.profile.old_system import Settings
+from provd.profile.data_disks import import_data_disks
+from provd.profile.restore.mounts import mounts
+from provd.profile.restore.settings import Settings
 from provd.system.ssh import Completed
 
 ZPOOL = r"""
@@ -31,6 +32,10 @@ esac
 """
 
 
+def mounts_in(fstab):
+    return list(mounts(Settings.parse(archive_of({"etc/fstab": fstab}))))
+
+
 @pytest.fixture
 def host(tmp_path: Path) -> FakeRoot:
     host = FakeRoot(tmp_path)
@@ -47,27 +52,27 @@ async def test_imports_the_pools_of_this_host(host: FakeRoot) -> None:
     """Not those that another host uses, and not another system's root."""
     for number, last in enumerate(["pve3", "pve30", "exported", "pve3"], start=1):
         host.put(f"run/pools/{number}", f"{last}\n")
-    assert await import_data_disks(host.run, None) == "pool1 pool3"
+    assert await import_data_disks(host.run, ()) == "pool1 pool3"
     assert [host.read(f"run/pools/{number}").strip() for number in (1, 2, 3, 4)] == [
         "imported",
         "pve30",
         "imported",
         "exported",
     ]
-    assert await import_data_disks(host.run, None) == ""
+    assert await import_data_disks(host.run, ()) == ""
     host.put("run/pools/5", "damaged\n")
     with pytest.raises(ProfileFailed, match="I/O error"):
-        await import_data_disks(host.run, None)
+        await import_data_disks(host.run, ())
 
 
 async def test_a_damaged_disk_does_not_prevent_other_mounts(host: FakeRoot) -> None:
     """All failures are reported."""
     host.put("run/pools/1", "damaged\n")
     host.program("findfs")
-    host.program("mount", 'case "$*" in *UUID=1*) echo "bad superblock" >&2; exit 32;; esac\n')
+    host.program("mount", 'case "$*" in *damaged*) echo "bad superblock" >&2; exit 32;; esac\n')
     entries = "UUID=1 /mnt/damaged ext4 noatime 0 2\nUUID=2 /mnt/data ext4 noatime 0 2\n"
     with pytest.raises(ProfileFailed, match=r"I/O error.*bad superblock"):
-        await import_data_disks(host.run, Settings.parse(archive_of({"etc/fstab": entries})))
+        await import_data_disks(host.run, mounts_in(entries))
     assert "/mnt/data" in host.read("etc/fstab")
 
 
@@ -90,27 +95,20 @@ def disk(tmp_path: Path) -> Iterator[str]:
 
 @needs_namespaces
 async def test_mounts_what_the_old_system_mounted(host: FakeRoot, disk: str) -> None:
-    """Except what was on the erased disk. The second time, nothing changes."""
+    """The second time, nothing changes."""
 
     async def in_namespace(command: str, stdin: bytes = b"") -> Completed:
-        return await host.run(f"unshare --mount {command}")
+        return await host.run(f"unshare --mount {command}", stdin)
 
-    old = Settings.parse(
-        archive_of(
-            {
-                "etc/fstab": f"UUID={disk} /mnt/data ext4 noatime 0 2\nUUID=1234-ABCD /gone vfat rw 0 0\n",
-                "etc/systemd/system/mnt-pve-a.mount": "[Mount]\nWhat=/dev/null\n",
-                "etc/systemd/system/mnt-pve-b.mount": "[Mount]\nWhat=/dev/disk/by-uuid/gone\n",
-            }
-        )
-    )
-    assert await import_data_disks(in_namespace, old) == "/mnt/data"
-    assert host.read("etc/fstab") == f"# none\nUUID={disk} /mnt/data ext4 noatime,nofail 0 2\n"
+    target = host.root / "data"
+    target.mkdir()
+    old = mounts_in(f"UUID={disk} {target} ext4 noatime 0 2\n")
+    assert await import_data_disks(in_namespace, old) == str(target)
+    assert host.read("etc/fstab") == f"# none\nUUID={disk} {target} ext4 noatime,nofail 0 2\n"
     assert await import_data_disks(in_namespace, old) == ""
 
 
 def test_the_system_has_its_own_entries() -> None:
-    """Network file systems need more than their entry."""
     text = """\
 # <file system> <mount point> <type> <options> <dump> <pass>
 /dev/pve/root / ext4 errors=remount-ro 0 1
@@ -120,4 +118,4 @@ proc /proc proc defaults 0 0
 nas:/media /mnt/media nfs defaults 0 0
 LABEL=media /srv/media xfs defaults 0 2
 """
-    assert [entry[1] for entry in fstab_entries(text)] == ["/srv/media"]
+    assert [one.target for one in mounts_in(text)] == ["/mnt/media", "/srv/media"]

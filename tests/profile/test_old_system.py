@@ -1,17 +1,15 @@
 """What provd saves of a system before a rebuild, with the real dpkg."""
 
-import io
 import shutil
 import subprocess
-import tarfile
+from hashlib import md5
 from pathlib import Path
 
 import pytest
 
-from archives import archive_of
 from fake_root import FakeRoot
-from provd.domain.errors import ProfileFailed
-from provd.profile.old_system import LARGEST_FILE, Missing, Settings, read_settings
+from provd.profile.restore.save import read_settings
+from provd.profile.restore.settings import Settings
 
 CONTROL = "Package: nut\nVersion: 1\nArchitecture: all\nMaintainer: A <a@example.org>\nDescription: demo\n"
 
@@ -49,6 +47,8 @@ def host(tmp_path: Path) -> FakeRoot:
     host.program("zpool", "echo tank\n")
     host.program("vgs", "echo '  data'\n")
     host.program("lsblk", "echo '{}'\n")
+    for name in ("systemctl", "corosync-cfgtool", "ip"):
+        host.program(name)
     return host
 
 
@@ -58,28 +58,19 @@ async def settings_of(host: FakeRoot) -> Settings:
 
 @pytest.mark.skipif(shutil.which("dpkg") is None, reason="needs dpkg")
 async def test_saves_what_belongs_to_no_package(host: FakeRoot) -> None:
-    """And changed configuration files. The new system lacks what it does not have too."""
+    """And changed configuration files."""
     host.put("etc/nut/ups.conf", "[ups]\n")
     host.put("etc/cron.d/backup", "0 3 * * * root backup\n")
     host.put("etc/alternatives/editor", "vim\n")
     old = await settings_of(host)
-    assert {name for name in old.files if name.startswith("/etc")} == {
-        "/etc/nut/ups.conf",
-        "/etc/cron.d/backup",
+    assert {name for name in old.files if name.startswith("etc/")} == {
+        "etc/nut/ups.conf",
+        "etc/cron.d/backup",
     }
-    assert (old.zfs_pools, old.volume_groups) == ({"tank"}, {"data"})
-    with tarfile.open(fileobj=io.BytesIO(old.archive)) as tar:
-        content = tar.extractfile("etc/nut/ups.conf")
-        assert content is not None
-        assert content.read() == b"[ups]\n"
-    assert not list((host.root / "run").glob("provd*"))
-
-    (host.root / "etc/cron.d/backup").unlink()
-    host.program("zpool")
-    assert Missing.between(old, await settings_of(host)).by_kind == {
-        "ZFS pools": ("tank",),
-        "files": ("/etc/cron.d/backup",),
-    }
+    assert (old.names("zfs-pools"), old.names("volume-groups")) == ({"tank"}, {"data"})
+    assert old.read("etc/nut/ups.conf") == "[ups]\n"
+    assert old.defaults["etc/nut/ups.conf"] == md5(b"none\n", usedforsecurity=False).hexdigest()
+    assert old.names("installed") == {"nut"}
 
 
 @pytest.mark.skipif(shutil.which("dpkg") is None, reason="needs dpkg")
@@ -90,18 +81,3 @@ async def test_a_node_of_ceph_has_its_services(host: FakeRoot) -> None:
     for daemon in ("osd/ceph-4", "mon/ceph-pve3", "mgr/ceph-pve3"):
         (host.root / "var/lib/ceph" / daemon).mkdir(parents=True)
     assert (await settings_of(host)).read("provd/ceph").split() == ["squid", "mgr", "mon"]
-
-
-@pytest.mark.parametrize(
-    "content",
-    [
-        b"",
-        b"not gzip",
-        archive_of({"provd/wanted": "nut"})[:40],
-        archive_of({"provd/wanted": "x" * (LARGEST_FILE + 1)}),
-    ],
-    ids=["empty", "not gzip", "truncated", "too large"],
-)
-def test_rejects_what_is_no_archive(content: bytes) -> None:
-    with pytest.raises(ProfileFailed):
-        Settings.parse(content)

@@ -70,3 +70,23 @@ async def test_a_pinned_name_becomes_that_of_a_new_installation(host, udev, name
     present = await read_present(host.run, HostOptions())
     assert present.options.profile.network[0].bridge_ports == (name,)
     assert name in present.management_ports
+
+
+@pytest.mark.parametrize(
+    ("lines", "named"),
+    [
+        ("iface vmbr0 inet6 static\n address 2001:db8::3/64", "2001:db8::3/64"),
+        ("iface vmbr1 inet manual\npost-up iptables -j MASQUERADE", "MASQUERADE"),
+        ("iface eno2 inet dhcp", "eno2: dhcp"),
+        ("source interfaces.d/*", "/etc/network/interfaces.d/mesh"),
+        ("", "netmask"),
+    ],
+)
+async def test_adopts_no_network_that_would_lose_a_line(host, lines, named):
+    address = "10.9.0.21/24" if lines else "10.9.0.21\n netmask 255.255.255.0"
+    bridge = f"iface vmbr0 inet static\n address {address}\n gateway 10.9.0.1\n bridge-ports eno1\n"
+    host.put("etc/network/interfaces", f"{bridge}{lines}\n")
+    host.put("etc/network/interfaces.d/mesh", "iface eno3 inet manual\n")
+    options, problems = await read(host, HostOptions())
+    assert named in " ".join(problems)
+    assert (str(options.address.cidr), options.profile.network) == ("10.9.0.21/24", None)

@@ -24,6 +24,7 @@ from provd.operations.registration import HostDefinition
 from provd.preflight.collect import Preflight
 from provd.preflight.member_reader import MemberReader
 from provd.preflight.preflight import run_checks
+from provd.preflight.restoration import RestorationReader
 from provd.store import activity, operations
 from provd.store.cluster import departures
 from provd.store.database import now
@@ -248,6 +249,7 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
         parts.protection,
         parts.power,
         parts.rebuild_starter.preflight.comeback,
+        RestorationReader(parts.config, parts.old_system),
         parts.member_machines,
         MemberReader(parts.member_machines.admin, parts.cluster_connection),
     )

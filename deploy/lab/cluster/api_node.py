@@ -34,6 +34,8 @@ def report(request: Request) -> Any:
         for number, (name, mac) in enumerate(_cards(request).items(), 2)
     )
     texts = "".join(f"\n# cat /{file.relative_to(root)}\n{file.read_text()}" for file in files)
+    if not _files(request, "etc/network/interfaces"):  # It has no simulated machine.
+        texts += "\n# cat /etc/network/interfaces\niface lo inet loopback\n"
     return f"{texts}\n# ip -details -statistics address\n{cards}"
 
 
@@ -41,6 +43,12 @@ def dns(request: Request) -> Any:
     text = "".join(file.read_text() for file in _files(request, "etc/resolv.conf"))
     servers = {f"dns{number}": one for number, one in enumerate(re.findall(r"nameserver (\S+)", text), 1)}
     return dict(re.findall(r"(search) (\S+)", text)) | servers
+
+
+def time(request: Request) -> Any:
+    return {
+        "timezone": "".join(file.read_text().strip() for file in _files(request, "etc/timezone")) or "UTC"
+    }
 
 
 def backups(request: Request) -> Any:

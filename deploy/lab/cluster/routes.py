@@ -63,6 +63,7 @@ ROUTES = (
     route("GET", f"{NODE}/ceph/(?P<kind>mon|mgr|mds|osd)", "Sys.Audit", api_resources.ceph_services),
     route("GET", f"{NODE}/network", "any", api_node.network),
     route("GET", f"{NODE}/dns", "Sys.Audit", api_node.dns),
+    route("GET", f"{NODE}/time", "Sys.Audit", api_node.time),
     route("GET", f"{NODE}/report", "Sys.Audit", api_node.report),
     route("GET", f"{NODE}/storage/local/content", "Datastore.Audit", api_node.backups),
     route("POST", f"{NODE}/termproxy", "Sys.Console", web_shell.termproxy),

@@ -15,7 +15,7 @@ POWER = "run/initctl"
 _SILENT = (
     *("update-initramfs", "proxmox-boot-tool", "grub-install"),
     *("modprobe", "rmmod", "sysctl", "hostnamectl", "timedatectl"),
-    *("pvesm", "pvenode", "findfs", "mount", "umount", "swapon", "df", "ifquery"),
+    *("pvesm", "pvenode", "findfs", "mount", "umount", "swapon", "df", "ifquery", "lvs", "lvextend"),
     *("apt", "dpkg", "service", "pvesubscription", "debconf-set-selections"),
 )
 # From psmisc, which Proxmox VE does not install.

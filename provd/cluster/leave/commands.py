@@ -85,7 +85,7 @@ exit "$status"
 # Exit status 3: the directory has configurations of guests, which only the operator may delete.
 _TIDY = """\
 r="${PROVD_ROOT:-}"
-name="$1"
+name="$1" keep="$3"
 copy="/var/lib/pve-cluster/backup/provd-$name-$2.tar.gz"
 nodes="$r/etc/pve/nodes"
 keys="$r/etc/pve/priv/authorized_keys"
@@ -103,6 +103,9 @@ if [ -d "$nodes/$name" ]; then
     if [ -n "$guests" ]; then
         echo "guests" $guests
         status=3
+    elif [ -n "$keep" ] && ls "$nodes/$name" | grep -qE '^(host.fw|config|pveproxy-ssl.pem)$'; then
+        find "$nodes/$name" -mindepth 1 -maxdepth 1 ! -name host.fw ! -name config ! -name 'pveproxy-ssl.*' \\
+            -exec rm -rf {} + || exit 1
     else
         rm -rf "$nodes/$name" || exit 1
     fi
@@ -162,13 +165,13 @@ def power_off_command() -> str:
     return shell(_RESTART, "poweroff")
 
 
-def tidy_command(node: str, stamp: str) -> str:
+def tidy_command(node: str, stamp: str, *, keep_settings: bool = False) -> str:
     """Back up and remove the files of a removed node: its directory in /etc/pve/nodes and its root's key.
 
     Prints `copy PATH` and `guests VMID…`. `stamp` is part of the backup's name; an existing one is kept.
     Raises `Invalid`.
     """
-    return shell(_TIDY, _name(node), _name(stamp))
+    return shell(_TIDY, _name(node), _name(stamp), "keep" if keep_settings else "")
 
 
 def maintenance_command(node: str, *, on: bool) -> str:

@@ -42,7 +42,12 @@ async def read_cards_in_report(member: Member, node: str) -> tuple[Link, ...]:
     """At least one. Raises `ClusterFailed`."""
     path = f"/nodes/{quote(node, safe='')}/report"
     data, asked = await member.get(path), f"{member.name}{path}"
-    found = _IP_ADDRESS.findall(data) if isinstance(data, str) else []
+    found = parse_ip_address(data) if isinstance(data, str) else ()
     if not found:
         raise unexpected(asked, "no network card")
+    return found
+
+
+def parse_ip_address(output: str) -> tuple[Link, ...]:
+    found = _IP_ADDRESS.findall(output)
     return tuple(Link(hardware_name(name), Mac(own or used)) for name, used, own in found)

@@ -13,6 +13,7 @@ from attrs import frozen
 from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import Invalid
 from provd.domain.hosts import HostId
+from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind, Operation, Outcome
 
 
@@ -91,6 +92,7 @@ class Renewal:
     started_at: datetime
     ended_at: datetime | None = None
     restart_guests: bool = False
+    restore: Restore = Restore.ESSENTIALS
     window: Window | None = None
     paused: str = ""
     """Why it waits until an operator resumes it, as a sentence without full stop. Empty: it does not."""

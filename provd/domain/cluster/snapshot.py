@@ -5,6 +5,7 @@ from datetime import datetime
 from attrs import field, frozen
 
 from provd.domain.hosts import OperationId
+from provd.domain.installation.restore import Restore
 
 
 @frozen(kw_only=True)
@@ -36,6 +37,8 @@ class NodeFacts:
 
     membership: Membership = Membership()
     ceph: CephServices = CephServices()
+    restore: Restore = Restore.ESSENTIALS
+    """How much of the snapshot the operator wants back."""
 
 
 @frozen(kw_only=True)

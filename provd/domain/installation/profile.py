@@ -44,6 +44,12 @@ ConfigId = Annotated[
     ),
 ]
 """A storage, an ACME account or an ACME plugin."""
+ScriptName = Annotated[
+    str,
+    matching(
+        r"([A-Za-z0-9][A-Za-z0-9_.-]{0,99})?", "the name of a file in the directory scripts, like setup.sh"
+    ),
+]
 Dataset = Annotated[
     str,
     matching(r"[A-Za-z][A-Za-z0-9_.:-]*(/[A-Za-z0-9_.:-]+)*", "a ZFS pool or dataset like tank/vms"),
@@ -126,6 +132,8 @@ class Profile:
     """Where the host gets the certificate for its name."""
     ssh_keys: tuple[Annotated[str, parse_ssh_public_key], ...] | None = None
     """Public keys of people who log in to this host as root."""
+    script: ScriptName | None = None
+    """A file in the directory `scripts` beside server-types.yaml. It runs last, as root. Empty: none."""
 
     def validation_errors(self) -> Iterator[Problem]:
         for path, problem in network_problems(self.network) if self.network is not None else ():

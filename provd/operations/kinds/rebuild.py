@@ -20,7 +20,7 @@ from provd.images.installer_mode import installer_of
 from provd.installer import memory
 from provd.operations import inventory_outbox
 from provd.operations.kinds.definition import Definition, Phase
-from provd.operations.steps import boot, ceph, guests, join, leave, set_up, snapshot, temporary_key
+from provd.operations.steps import boot, ceph, guests, join, leave, restore, set_up, snapshot, temporary_key
 from provd.operations.steps.context import Context, Services
 from provd.operations.steps.step import Step
 from provd.progress.timeline import MILESTONES
@@ -40,18 +40,23 @@ PREPARE = (
 
 BEFORE_JOIN = (
     join.CONFIRM,
+    restore.PACKAGES,
+    restore.FILES,
+    restore.NETWORK,
     set_up.NETWORK,
     set_up.DATA_DISKS,
     set_up.PROFILE,
-    snapshot.COMPARE,
     set_up.RESTART,
     join.WAIT_TO_JOIN,
 )
 
 AFTER_JOIN = (
+    restore.SDN,
     join.FINISH_JOIN,
     ceph.START_CEPH,
+    restore.SERVICES,
     set_up.FINISH_PROFILE,
+    restore.COMPARE,
     temporary_key.REMOVE_KEY,
     guests.END_MAINTENANCE,
     guests.RETURN_GUESTS,
@@ -80,6 +85,7 @@ def _start(
         departures.put(change.db, operation.id, Departure.of(options.member, options))
         safeguards.put(change.db, operation.id, options.safeguards)
         snapshot.begin_snapshot(change, host, operation, options)
+    snapshot.choose_restore(change, host, options.restore)
     if options.kept_address is not None and host.options.address is None:
         _keep_address(change, host, operation, options.kept_address)
     if options.overridden:

@@ -9,7 +9,7 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, OperationOptions
 from provd.operations.kinds.definition import Definition, Phase
-from provd.operations.steps import ceph, guests, set_up, snapshot
+from provd.operations.steps import ceph, guests, restore, set_up
 from provd.operations.steps.context import Services
 from provd.operations.steps.step import Step
 from provd.store import leftovers
@@ -17,7 +17,18 @@ from provd.store.host_changes import Change
 
 SET_UP = (set_up.NETWORK, set_up.DATA_DISKS, set_up.PROFILE, ceph.START_CEPH, set_up.FINISH_PROFILE)
 
-REPAIRS = (*SET_UP, snapshot.COMPARE, ceph.END_NOOUT, guests.END_MAINTENANCE, guests.RETURN_GUESTS)
+REPAIRS = (
+    restore.PACKAGES,
+    restore.FILES,
+    restore.NETWORK,
+    restore.SDN,
+    *SET_UP,
+    restore.SERVICES,
+    restore.COMPARE,
+    ceph.END_NOOUT,
+    guests.END_MAINTENANCE,
+    guests.RETURN_GUESTS,
+)
 """The steps that can resolve a leftover on a running member, in order."""
 
 NEEDS_KEY = (

@@ -25,6 +25,7 @@ from provd.preflight.last_check import LastCheck
 from provd.preflight.protection import Protection
 from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
+from provd.profile.restore.plan import Plan
 from provd.progress.deadlines import HostDeadlines
 from provd.store import leftovers, operations, steps
 from provd.store.host_changes import Fleet
@@ -102,6 +103,14 @@ class Context(OperationContext):
     @property
     def has_temporary_key(self) -> bool:
         return self.host.state in INSTALLED and self.ending is not Outcome.DONE
+
+    async def restore_plan(self) -> Plan | None:
+        """None: no files were saved, or the host's identity is not verified because it joins no cluster."""
+        old_system, snapshot = self.services.old_system, self.snapshot
+        if snapshot is None or not self.services.access.joins(self.host):
+            return None
+        old = await old_system.settings(self, snapshot)
+        return None if old is None else old_system.plan(self.host, old, snapshot.facts.restore)
 
     async def run(self, command: str, stdin: bytes = b"") -> Completed:
         """Run a command on the host, and again if the connection is lost. The caller sets the deadline.

@@ -1,6 +1,6 @@
 """Lets a new system into the cluster, one host at a time. The first host of a new cluster creates it."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 from datetime import timedelta
 
@@ -12,7 +12,8 @@ from provd.cluster.join.join import REMOVAL_SECONDS, ClusterJoin
 from provd.cluster.ssh.temporary_key import KEY_LIVES
 from provd.config.provisioning import NewMachines
 from provd.domain.activity import Event
-from provd.domain.errors import ClusterFailed, DeadlinePassed, JoinFailed, ProvdError
+from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, JoinFailed, ProvdError
+from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import State
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
@@ -68,10 +69,10 @@ async def _wait_for_turn(context: Context) -> None:
 
 async def _join(context: Context) -> None:
     context = await context.with_password()
-    services, joiner = context.services, _joiner(context)
+    joiner = _joiner(context)
     await joiner.acquire_lock(context)  # It has the lock, unless an earlier release began this join.
     with join_deadline(context):
-        await joiner.run(context, context.ssh, await services.profiles.links(context, context.ssh))
+        await joiner.run(context, context.ssh, await _links(context))
 
 
 async def _finish(context: Context) -> None:
@@ -84,6 +85,15 @@ async def _finish(context: Context) -> None:
     with suppress(ClusterFailed):  # A removed node with this name may have been in maintenance.
         if await services.admin.is_in_maintenance(context.node, context.password):
             await context.include(END_MAINTENANCE.name)
+
+
+async def _links(context: Context) -> Sequence[IPAddress]:
+    """The addresses that the operator has chosen for corosync, else those that the member had."""
+    chosen = await context.services.profiles.links(context, context.ssh)
+    with suppress(Incomplete):  # An earlier step has reported that the snapshot cannot be read.
+        if not chosen and (plan := await context.restore_plan()) is not None:
+            return plan.links(context.membership.links)
+    return chosen
 
 
 @contextmanager

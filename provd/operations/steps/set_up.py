@@ -67,12 +67,17 @@ async def _network(context: Context) -> str:
 
 
 async def _data_disks(context: Context) -> str:
-    old = await context.services.old_system.settings(context, context.snapshot)
-    return await take_steps(context, context.run, [profile_steps.data_disks_step(old)])
+    plan = await context.restore_plan()
+    return await take_steps(
+        context, context.run, [profile_steps.data_disks_step(plan.mounts if plan else ())]
+    )
 
 
 async def _profile(state: State, context: Context) -> str:
-    steps = profile_steps.steps_of(context.services.profiles.of(context.host))
+    profile = context.services.profiles.of(context.host)
+    steps = list(profile_steps.steps_of(profile))
+    if profile.script:
+        steps.append(profile_steps.script_step(context.services.profiles.scripts / profile.script))
     return await take_steps(context, context.run, [step for step in steps if step.state is state])
 
 
@@ -96,7 +101,7 @@ DATA_DISKS = Step(name="data_disks", title="Import its data disks", do=_data_dis
 PROFILE = Step(name="profile", title="Apply the profile", do=partial(_profile, State.FIRST_BOOT))
 FINISH_PROFILE = Step(
     name="finish_profile",
-    title="Add storage and certificate",
+    title="Finish the profile",
     do=partial(_profile, State.JOINING),
 )
 RESTART = Step(name="restart", title="Restart if the kernel needs it", do=_restart)

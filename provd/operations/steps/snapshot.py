@@ -1,27 +1,25 @@
-"""Takes the snapshot of a member before it leaves, and compares the new system with it."""
-
-import json
+"""Takes the snapshot of a member before it leaves."""
 
 import trio
-from attrs import asdict, evolve
+from attrs import evolve
 
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.snapshot import Membership, NodeFacts, Snapshot
-from provd.domain.errors import Incomplete, ProfileFailed, SshFailed
+from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed, SshFailed
 from provd.domain.hosts import Host
+from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import ANSWERED
 from provd.domain.operations import Operation, OperationOptions
 from provd.operations.steps.ceph import START_CEPH, STOP_CEPH
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
-from provd.profile.old_system import Missing, Settings, read_settings
+from provd.profile.restore.save import READ_SECONDS
+from provd.profile.restore.settings import Settings
 from provd.store.cluster import snapshots
 from provd.store.host_changes import Change
 
-READ_SECONDS = 120.0
-
 CEPH_NEEDS_SETTINGS = "Without them, provd cannot bring its Ceph services back."
-FORCE_WITHOUT_SETTINGS = "To rebuild it without its settings and mounts, force the rebuild."
+CLEAN_WITHOUT_SETTINGS = "To rebuild it without its settings and mounts, choose a clean system."
 
 
 def begin_snapshot(change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
@@ -31,11 +29,19 @@ def begin_snapshot(change: Change, host: Host, operation: Operation, options: Op
     entry = Membership(
         nodeid=member.nodeid, votes=member.votes, links=dict(member.links), keep_entry=options.keep_entry
     )
-    new = snapshots.add(db, host.id, operation.id, NodeFacts(membership=entry), change.at)
+    new = snapshots.add(
+        db, host.id, operation.id, NodeFacts(restore=options.restore, membership=entry), change.at
+    )
     if (pinned := snapshots.pinned(db, host.id)) is None:
         snapshots.pin(db, host.id, new)
     else:
         snapshots.set_facts(db, pinned.id, evolve(pinned.facts, membership=entry))
+
+
+def choose_restore(change: Change, host: Host, restore: Restore) -> None:
+    """The choice stays with the snapshot, so that a retry or a repair knows it."""
+    if (pinned := snapshots.pinned(change.db, host.id)) is not None:
+        snapshots.set_facts(change.db, pinned.id, evolve(pinned.facts, restore=restore))
 
 
 async def _take(context: Context) -> str:
@@ -49,10 +55,11 @@ async def _take(context: Context) -> str:
     source = pinned if await _is_usable(context, pinned) else own
     # Ceph services that were added since the pinned snapshot must come back, too.
     ceph = pinned.facts.ceph | settings.ceph
+    archive = await trio.to_thread.run_sync(settings.pack)
     saved = f"saved {len(settings.files)} files with settings of the old system"
 
     def write(change: Change) -> None:
-        snapshots.set_archive(change.db, own.id, settings.archive, old_system.seal)
+        snapshots.set_archive(change.db, own.id, archive, old_system.seal)
         for one in (own, source):
             snapshots.set_facts(change.db, one.id, evolve(one.facts, ceph=ceph))
         snapshots.pin(change.db, context.host_id, source.id)
@@ -77,14 +84,14 @@ async def _is_usable(context: Context, snapshot: Snapshot) -> bool:
 
 async def _read(context: Context) -> Settings | None:
     """Raises `ProfileFailed`, unless the operator knew that the settings may be lost."""
+    password = (await context.with_password()).password
     try:
         with trio.fail_after(READ_SECONDS):
-            async with context.services.admin.open_node(context.node) as session:
-                return await read_settings(session.run)
-    except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
+            return await context.services.old_system.read(context.node, password)
+    except (ClusterFailed, SshFailed, ProfileFailed, trio.TooSlowError) as exc:
         cause = f"the settings of the old system were not saved: {str(exc) or 'it did not answer in time'}"
         if context.safeguards.saved_settings:
-            advice = CEPH_NEEDS_SETTINGS if context.safeguards.ceph else FORCE_WITHOUT_SETTINGS
+            advice = CEPH_NEEDS_SETTINGS if context.safeguards.ceph else CLEAN_WITHOUT_SETTINGS
             raise ProfileFailed(cause, advice=["Repair that, and rebuild it again.", advice]) from exc
         await context.report(Event.SETTINGS_NOT_SAVED, cause, Level.WARNING)
         return None
@@ -101,38 +108,6 @@ async def _unpin(context: Context) -> None:
         await context.fleet.change(lambda change: snapshots.unpin(change.db, context.host_id))
 
 
-async def _compare(context: Context) -> str:
-    snapshot = context.snapshot
-    old = await context.services.old_system.settings(context, snapshot)
-    if snapshot is None or old is None:
-        return "no files were saved"
-    try:
-        with trio.fail_after(READ_SECONDS):
-            missing = Missing.between(old, await read_settings(context.run))
-    except (ProfileFailed, trio.TooSlowError) as exc:
-        result = f"the new system could not be compared with the old one: {str(exc) or 'no answer in time'}"
-        await context.report(Event.SETTINGS_MISSING, result, Level.WARNING)
-        raise Incomplete(result) from exc
-    counts = ", ".join(f"{len(found)} {kind}" for kind, found in missing.by_kind.items())
-    result = (
-        f"not on the new system: {counts}" if counts else "no file or package of the old system is missing"
-    )
-
-    def write(change: Change) -> None:
-        snapshots.set_missing(change.db, snapshot.id, json.dumps(asdict(missing)))
-        change.note(context.activity(Event.SETTINGS_MISSING, result))
-
-    await context.fleet.change(write)
-    return result
-
-
 SNAPSHOT = Step(
     name="snapshot", title="Save its settings", do=_take, when=lambda it: it.is_member, undo=Undo(_unpin, 5)
-)
-COMPARE = Step(
-    name="compare",
-    title="Compare with the old system",
-    do=_compare,
-    when=lambda it: it.is_member or it.pinned,
-    restores=True,
 )

@@ -27,6 +27,7 @@ from provd.domain.installation.network import (
 )
 from provd.preflight.facts import Facts, listed
 from provd.profile.cards import Card
+from provd.profile.restore import network as old_network
 
 # --- network cards ---
 
@@ -65,16 +66,20 @@ def nic(facts: Facts) -> Check | None:
 
 def profile(facts: Facts) -> Check:
     interfaces, cards = facts.profile.network, _cards(facts)
+    old = facts.restoration.plan
+    if old is not None and old.has_network:
+        return ok("network", "The host gets its network files and the names of its cards back.")
     if interfaces is None:
         return ok("network", "The host gets the bridge vmbr0 with its management interface.", "no profile")
     if facts.comeback.unread:
         return _unread("network", facts)
     used = {name.partition(".")[0] for one in interfaces for name in (one.name, *one.lower)}
     needed = {name for name in used if not is_virtual(name)}
-    if cards is None:
+    needed -= set(old.card_names.values() if old else ())
+    if cards is None and needed:
         message = f"The profile needs {listed(sorted(needed))}, which provd has not seen yet."
         return warning("network", message, _reported(facts))
-    if missing := sorted(needed - {card.new_name for card in cards}):
+    if missing := sorted(needed - {card.new_name for card in cards or ()}):
         adopt = f", or run `provd host adopt {facts.name}`" if facts.comeback.cards else ""
         return (warning if facts.member is None else blocked)(
             "network",
@@ -126,7 +131,7 @@ def _unread(name: str, facts: Facts) -> Check:
 
 def kept_address(facts: Facts) -> StaticAddress | None:
     """The address of a member that was set up by hand, if the installer can set it up again."""
-    address, card = facts.comeback.address, _management_card(facts)
+    address = facts.comeback.address
     if (
         address is None
         or isinstance(facts.plan, str)
@@ -134,13 +139,25 @@ def kept_address(facts: Facts) -> StaticAddress | None:
         or address.cidr.ip == facts.host.ip
     ):
         return None
-    if card is None or (card.new_name or card.name) not in facts.comeback.management_ports:
+    if not _has_management_port(facts, facts.plan.management_nic):
         return None
     try:
         check_plan(evolve(facts.plan, address=address))
     except Invalid:
         return None
     return address
+
+
+def _has_management_port(facts: Facts, configured: str | None) -> bool:
+    """Whether the card that the installer uses carries the member's address now."""
+    card, present = _management_card(facts), facts.restoration.present
+    if card is not None and (card.new_name or card.name) in facts.comeback.management_ports:
+        return True
+    if present is None:
+        return False
+    names = old_network.cards(present)
+    name = configured if configured in names.values() else names.get(str((card or facts.host).mac))
+    return name in old_network.management_ports(present)
 
 
 def member_address(facts: Facts) -> Check | None:
@@ -222,6 +239,9 @@ def _planned_addresses(facts: Facts) -> tuple[Sequence[IPInterface], Sequence[Ho
             )
             if interface.corosync_link:
                 declared.append(planned[-1].ip)
+    if (old := facts.restoration.plan) is not None:
+        planned += old.addresses
+        declared += old.links(facts.restoration.links)
     options = facts.host.options.links
     # With DHCP, the host's number in a network of the profile is known only from this option.
     for ip in options or ():
@@ -236,6 +256,8 @@ def _planned_addresses(facts: Facts) -> tuple[Sequence[IPInterface], Sequence[Ho
 def _doubt(facts: Facts, link: CorosyncLink, address: HostAddress, planned: Sequence[IPInterface]) -> str:
     if address.interface is None or fit(link, address) is not Fit.DECLARED:
         return ""
+    if (old := facts.restoration.plan) and address.interface.ip in old.links(facts.restoration.links):
+        return ""  # Its routes come back with it.
     if address.interface not in planned:
         return f"No interface of the new system gets {address.interface.ip}, its address for corosync {link}."
     return f"{address.interface} is not in the network of corosync {link}, and provd sets up no route there."

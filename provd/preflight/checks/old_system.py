@@ -46,7 +46,15 @@ def keys(facts: Facts) -> Check | None:
         return None
     if not facts.risks.keys:
         return ok("keys", "ZFS and /etc/crypttab name no key file on the system disk.")
-    files = [f"{file} (for {volume})" for volume, file in facts.risks.keys.items()]
+    files = [
+        f"{file} (for {volume})"
+        for volume, file in facts.risks.keys.items()
+        if not facts.restoration.restores(file)
+    ]
+    if not files:
+        return ok(
+            "keys", f"provd saves and restores the key files {listed(list(facts.risks.keys.values()))}."
+        )
     return blocked(
         "keys",
         f"These keys of encrypted data would be erased: {listed(files)}. Without them, the data is lost.",

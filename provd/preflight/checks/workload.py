@@ -2,8 +2,6 @@
 
 from collections.abc import Collection, Sequence
 
-import attrs
-
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.migration import Way
@@ -227,29 +225,6 @@ def storage(facts: Facts) -> Check | None:
         "after the rebuild if it is on a disk that is kept.",
         evidence,
     )
-
-
-def settings(facts: Facts) -> Check | None:
-    """What the new system will not have, unless somebody puts it into the profile."""
-    if facts.member is None:
-        return None
-    given = attrs.asdict(facts.profile, recurse=False)
-    restored = [name for name, value in given.items() if value is not None]
-    evidence = f"in the profile: {listed(restored, 12) or 'nothing'}"
-    if facts.machine is None:
-        return warning(
-            "settings",
-            f"provd cannot log in to {facts.name}, so the settings of its system will be lost.",
-            evidence,
-            "Save what you need, or let provd log in: set credentials.cluster_ssh_key_file.",
-        )
-    sentence = "provd first saves the settings of the running system."
-    if others := [name for name, value in given.items() if value is None]:
-        sentence += (
-            f" Its profile does not restore {listed(others, 12)}. `provd host adopt {facts.name}` adds what "
-            "the system has now."
-        )
-    return ok("settings", sentence, evidence)
 
 
 def rules(facts: Facts) -> Check | None:

@@ -6,6 +6,7 @@ from datetime import datetime
 from provd.domain.cluster.renewal import Renewal, Turn, Window
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId, OperationId
+from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind
 from provd.store import hosts, leftovers, operations, steps
 from provd.store.database import Db, moment, optional_moment, timestamp
@@ -20,13 +21,15 @@ def start(
     window: Window | None,
     at: datetime,
     kind: Kind = Kind.REBUILD,
+    restore: Restore = Restore.ESSENTIALS,
 ) -> None:
     """Raises `Conflict` if there is an active one."""
     if (former := latest(db)) is not None and former.active:
         raise Conflict("the cluster is being renewed already")
     cursor = db.execute(
-        "INSERT INTO renewals (started_by, started_at, restart_guests, window, kind) VALUES (?, ?, ?, ?, ?)",
-        (started_by, timestamp(at), restart_guests, str(window or ""), kind),
+        "INSERT INTO renewals (started_by, started_at, restart_guests, window, kind, restore)"
+        " VALUES (?, ?, ?, ?, ?, ?)",
+        (started_by, timestamp(at), restart_guests, str(window or ""), kind, restore),
     )
     db.executemany(
         "INSERT INTO renewal_hosts (renewal_id, position, host_id, since_operation)"
@@ -46,6 +49,7 @@ def latest(db: Db) -> Renewal | None:
         ended_at=optional_moment(row["ended_at"]),
         restart_guests=bool(row["restart_guests"]),
         window=Window.parse(row["window"]) if row["window"] else None,
+        restore=Restore(row["restore"]),
         paused=row["paused"],
         turns=tuple(_turns(db, row["id"], Kind(row["kind"]))),
     )

@@ -8,6 +8,7 @@ from quart import Blueprint, Response, g
 
 from provd.domain.cluster.renewal import Turn, expected_end
 from provd.domain.hosts import HostId, OperationId
+from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind, Outcome
 from provd.operations.renew_cluster import RenewalRequest
 from provd.store.database import now
@@ -36,6 +37,7 @@ class RenewalView(TypedDict):
     window: str | None
     """Rebuilds start only between these local times of provd."""
     restart_guests: bool
+    restore: Restore
     paused: str | None
     """Why it waits until an operator resumes it."""
     hosts: Sequence[RenewedHostView]
@@ -118,6 +120,7 @@ def renewal_view(parts: Parts) -> RenewalView | None:
         "expected_end": rfc3339(end) if end is not None else None,
         "window": str(renewal.window) if renewal.window is not None else None,
         "restart_guests": renewal.restart_guests,
+        "restore": renewal.restore,
         "paused": renewal.paused or None,
         "hosts": [turn_view(turn) for turn in renewal.turns],
     }

@@ -7,7 +7,7 @@ from provd.domain.activity import Activity
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import TRAITS, Operation, Outcome
-from provd.profile.old_system import Missing
+from provd.profile.restore import compare
 from provd.progress.failures import explain
 from provd.progress.timeline import MILESTONES
 from provd.store import activity, hosts, operations, profile_steps
@@ -46,7 +46,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
         "undecided": wipe is not None and wipe.needs_decision,
         "profile": profile,
         "old_settings": old if old is not None and old.has_archive else None,
-        "missing": Missing.from_json(old.missing).by_kind if old is not None and old.missing else {},
+        "missing": compare.from_json(old.missing) if old is not None and old.missing else {},
         "undo": _cancel_effects(parts, operation, host) if operation.active and host is not None else [],
         "failure": explain(
             operation,

@@ -20,12 +20,11 @@ async def test_a_download_that_fails_after_the_checks_keeps_the_member(tmp_path)
     """An operator can override the check. The member then keeps its address."""
     async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
         # Saving the settings comes between the checks and the departure.
-        tar = machine.root / "usr/local/bin/tar"
+        pvesm = machine.root / "usr/local/bin/pvesm"
         block = (
             f'echo "connect-to = 127.0.0.1::127.0.0.1:{world.lab.ports.files}" >>"$PROVD_ROOT/root/.curlrc"'
         )
-        tar.write_text(f'#!/bin/sh\n{block}\nexec {shutil.which("tar")} "$@"\n')
-        tar.chmod(0o755)
+        pvesm.write_text(f"#!/bin/sh\n{block}\n")
         over = await world.until_over(await world.rebuild(host))
         assert over["outcome"] == "failed"
         assert "pve3 stays in the cluster" in over["detail"]

@@ -16,7 +16,9 @@ async def test_a_member_stays_if_its_settings_cannot_be_saved(tmp_path):
         machine = world.member_machine(3, disks=_disks(3))
         host = await world.register_member(machine)
         await world.power_on_member(machine)
-        FakeRoot(machine.root).program("tar", "echo 'No space left on device' >&2; exit 2\n")
+        # Only the snapshot asks for the units, so the checks pass.
+        full = "[ ! -e run/provd-settings-*/provd/units ] || { echo 'No space left on device' >&2; exit 2; }"
+        FakeRoot(machine.root).program("tar", f'{full}\nexec /bin/tar "$@"\n')
         plain = await world.until_over(await world.rebuild(host))
 
         write_data(machine, "sdb", Kind.OSD, "ceph-3")

@@ -1,0 +1,26 @@
+"""The choice of what a rebuild restores, and the lists of what that means."""
+
+from collections.abc import Mapping
+from typing import Any
+
+import click
+
+from provd.domain.installation.restore import Restore
+
+restore_option = click.option(
+    "--restore",
+    type=click.Choice([one.value for one in Restore]),
+    help="What a member gets back. essentials (default): what the cluster and the guests need. everything: "
+    "also added packages, users and files. clean: no old file.",
+)
+
+_LISTS = (("comes_back", "Comes back", "green"), ("changes", "Changes", "yellow"), ("lost", "Is lost", "red"))
+
+
+def print_forecast(report: Mapping[str, Any], *, err: bool = False) -> None:
+    if not report.get("forecast"):
+        return
+    for key, title, colour in _LISTS:
+        click.secho(f"{title}:", fg=colour, bold=True, err=err)
+        for text in [item["text"] for item in report["forecast"][key]] or ["Nothing"]:
+            click.echo(f"  {text}", err=err)

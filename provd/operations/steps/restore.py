@@ -1,0 +1,111 @@
+"""Gives a new system the files of the host's snapshot, and verifies the result."""
+
+import json
+from collections.abc import Awaitable, Callable
+
+import trio
+
+from provd.domain.activity import Event, Level
+from provd.domain.errors import Incomplete, ProfileFailed
+from provd.domain.installation.restore import Restore
+from provd.operations.steps.context import Context
+from provd.operations.steps.set_up import cluster_needs_network
+from provd.operations.steps.step import Situation, Step
+from provd.profile import steps as profile_steps
+from provd.profile.apply import take_steps
+from provd.profile.restore import actions
+from provd.profile.restore.compare import SETTLING, Differences, differences
+from provd.profile.restore.forecast import shown
+from provd.profile.restore.plan import Plan
+from provd.profile.restore.save import READ_SECONDS, read_settings
+from provd.profile.scripts import Run
+from provd.store.cluster import snapshots
+from provd.store.host_changes import Change
+
+SETTLE_SECONDS = (2, 8, 20)
+"""The pauses between comparisons, while links, storages or units may still be starting."""
+
+NOTHING = "no files were saved"
+
+
+def _has_snapshot(it: Situation) -> bool:
+    """Only the identity of a host that joins is verified, and the files have secrets."""
+    return it.joins and (it.is_member or it.pinned)
+
+
+def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: float, advice: str) -> Step:
+    async def do(context: Context) -> str:
+        plan = await context.restore_plan()
+        if plan is None or not plan.old.source:
+            return NOTHING
+
+        take = action
+        if action is actions.restore_network and not context.has_temporary_key:
+            take = actions.check_network if await cluster_needs_network(context) else action
+        step = profile_steps.Step(
+            title=f"old {part}", take=lambda run: take(run, plan), advice=advice, seconds=seconds
+        )
+        return await take_steps(context, context.run, [step])
+
+    def when(it: Situation) -> bool:
+        # A clean system still gets the card names that its profile uses.
+        is_wanted = it.options.restore is not Restore.CLEAN or action is actions.restore_network
+        return _has_snapshot(it) and is_wanted
+
+    return Step(name=f"restore_{part}", title=f"Restore its {part}", do=do, when=when, restores=True)
+
+
+async def _apply_sdn(context: Context) -> str:
+    advice = "Apply it in Proxmox VE: Datacenter → SDN"
+    step = profile_steps.Step(title="SDN", take=actions.apply_sdn, advice=advice, seconds=300)
+    return await take_steps(context, context.run, [step])
+
+
+async def _compare(context: Context) -> str:
+    snapshot, plan = context.snapshot, await context.restore_plan()
+    if snapshot is None or plan is None:
+        return NOTHING
+    if not plan.old.source:
+        return "an earlier release of provd saved the files, so only the mounts were restored"
+    for pause in (0, *SETTLE_SECONDS):
+        await trio.sleep(pause)
+        found = await _differences(context, plan)
+        if not found.keys() & SETTLING:
+            break
+    result, level = "the new system has all that was to come back", Level.INFO
+    if found:
+        listed = "; ".join(f"{kind}: {shown(names)}" for kind, names in found.items())
+        result, level = f"the new system differs from the old one in {listed}", Level.WARNING
+
+    def write(change: Change) -> None:
+        snapshots.set_missing(change.db, snapshot.id, json.dumps(found))
+        change.note(context.activity(Event.SETTINGS_MISSING, result, level))
+
+    await context.fleet.change(write)
+    if found:
+        raise Incomplete(result)
+    return result
+
+
+async def _differences(context: Context, plan: Plan) -> Differences:
+    try:
+        with trio.fail_after(READ_SECONDS):
+            new = await read_settings(context.run)
+    except (ProfileFailed, trio.TooSlowError) as exc:
+        result = f"the new system could not be compared with the old one: {str(exc) or 'no answer in time'}"
+        await context.report(Event.SETTINGS_MISSING, result, Level.WARNING)
+        raise Incomplete(result) from exc
+    return await trio.to_thread.run_sync(differences, plan, new)
+
+
+_IN_ARCHIVE = "The page of the rebuild has an archive with the old files"
+
+# Packages come first: the network may need them, and they must not overwrite restored files.
+PACKAGES = _step("packages", actions.restore_packages, 1800, "Check `apt update` on the host")
+FILES = _step("files", actions.restore_files, 900, _IN_ARCHIVE)
+NETWORK = _step("network", actions.restore_network, 600, _IN_ARCHIVE)
+SERVICES = _step("services", actions.restore_services, 600, _IN_ARCHIVE)
+SDN = Step(name="sdn", title="Apply the cluster's SDN", do=_apply_sdn, when=lambda it: it.joins)
+COMPARE = Step(
+    name="compare", title="Compare with the old system", do=_compare, when=_has_snapshot, restores=True
+)

@@ -1,0 +1,77 @@
+"""What a rebuild brings back, changes and loses."""
+
+from provd.domain.checks import Check, blocked, ok, unknown, warning
+from provd.domain.installation.restore import Restore
+from provd.preflight.checks import layout
+from provd.preflight.checks.network import kept_address
+from provd.preflight.facts import Facts
+from provd.profile.restore.forecast import Forecast, Item
+
+
+def lists(facts: Facts) -> Forecast | None:
+    """None: provd knows no old system."""
+    files = facts.restoration.forecast
+    if files is None and facts.member is None:
+        return None
+    files = files or Forecast(
+        lost=[Item("all settings and data on the system disk, which provd could not read")]
+    )
+    installer = _of_installer(facts)
+    return Forecast(
+        installer.comes_back + files.comes_back,
+        installer.changes + files.changes,
+        installer.lost + files.lost,
+    )
+
+
+def _of_installer(facts: Facts) -> Forecast:
+    found, kept = Forecast(), ["the name"]
+    before, after = facts.comeback.address, facts.host.options.address or kept_address(facts)
+    if before is not None and after is not None and before.cidr == after.cidr:
+        kept.append(f"the address {after.cidr}")
+    elif before is not None:
+        found.changes.append(
+            Item(f"the address {before.cidr} becomes {after.cidr if after else 'the one from DHCP'}")
+        )
+    if (old := facts.host.layout) is not None and not isinstance(facts.plan, str):
+        kept += layout.kept(old, facts.plan)
+        found.changes.extend(Item(sentence.rstrip(".")) for sentence in layout.changes(old, facts.plan))
+        if old.other_partitions:
+            found.lost.append(Item("other partitions of the system disks", old.other_partitions))
+    found.comes_back.append(Item(", ".join(kept)))
+    if facts.member is not None and facts.host.options.nodeid in (None, facts.member.nodeid):
+        found.comes_back.append(Item("node ID and votes"))
+    found.changes.append(
+        Item("new SSH keys for the host and for root, empty logs, and provd's root password")
+    )
+    return found
+
+
+def settings(facts: Facts) -> Check | None:
+    found, restoration = lists(facts), facts.restoration
+    if restoration.unread and restoration.restore is not Restore.CLEAN:
+        message = f"provd could not read the settings of {facts.name}, so they would be lost."
+        return unknown("settings", message, restoration.unread, "Check again, or choose a clean system.")
+    if found is None:
+        return None
+    advice = "Copy what you need to another disk."
+    if not facts.credentials.ssh_key:
+        advice += " provd restores more with credentials.cluster_ssh_key_file."
+    elif restoration.plan is not None and restoration.restore is not Restore.EVERYTHING:
+        advice += " The choice `everything` restores added packages, users and files."
+    if needed := [str(item) for item in found.lost if item.breaks]:
+        message = f"Guests or the cluster need what would be lost. {'. '.join(needed)}."
+        return blocked("settings", message, advice=advice)
+    if found.lost:
+        titles = "; ".join(item.title for item in found.lost)
+        return warning("settings", f"This will be lost: {titles}.", advice=advice)
+    return ok("settings", f"provd found no setting or data of {facts.name} that would be lost.")
+
+
+def script(facts: Facts) -> Check | None:
+    if not facts.profile.script:
+        return None
+    if problem := facts.restoration.script_problem:
+        message = f"The script of the profile cannot run: {problem}."
+        return blocked("script", message, advice="Put it there, or correct `script` in the profile.")
+    return ok("script", f"The host runs {facts.profile.script} at the end.")

@@ -1,0 +1,94 @@
+"""Reads the system that a rebuild would restore, and adds it to the facts."""
+
+import trio
+from attrs import evolve, frozen
+
+from provd.config.provisioning import Config
+from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
+from provd.domain.installation.layout import Layout
+from provd.domain.installation.restore import Restore
+from provd.domain.text.secrets import Secret
+from provd.installer.plan import plan_or_reason
+from provd.preflight.facts import Facts, Restoration
+from provd.profile import own_script
+from provd.profile.old_system import OldSystem
+from provd.profile.restore import network, report
+from provd.profile.restore.forecast import Item, forecast
+from provd.profile.restore.save import Detail
+from provd.profile.restore.settings import Settings
+from provd.store.cluster import snapshots
+
+READ_SECONDS = 45.0
+
+DEBIAN = {"8": "bookworm", "9": "trixie", "10": "forky"}
+"""By the major release of Proxmox VE."""
+
+_PRESENT_DATA = ("provd/data", "provd/used", "provd/listed", "provd/guests", "provd/unread")
+
+
+@frozen(eq=False)
+class RestorationReader:
+    config: Config
+    old_system: OldSystem
+
+    async def add_to(self, facts: Facts, restore: Restore | None, password: Secret | None) -> Facts:
+        """`restore` None: as chosen for an unfinished rebuild, else the essentials."""
+        pinned = self.old_system.store.read(lambda db: snapshots.pinned(db, facts.host.id))
+        restore = restore or (pinned.facts.restore if pinned is not None else Restore.ESSENTIALS)
+        found, saved = Restoration(restore=restore, script_problem=await self._script_problem(facts)), None
+        if facts.member is not None and facts.member.online:
+            try:
+                with trio.fail_after(READ_SECONDS):
+                    found = evolve(
+                        found, present=await self.old_system.read(facts.member.name, password, Detail.SIZES)
+                    )
+            except (ClusterFailed, SshFailed, ProfileFailed, trio.TooSlowError) as exc:
+                found = evolve(found, unread=str(exc) or f"no response within {READ_SECONDS:.0f} s")
+        if pinned is not None and pinned.has_archive and facts.survey is not None:
+            try:
+                saved = await self.old_system.open(pinned)
+            except (StoreError, ProfileFailed) as exc:
+                found = found if found.present else evolve(found, unread=str(exc))
+        if found.present is not None:
+            facts = self._with_installer_settings(facts, found.present)
+            if saved is not None:
+                data = {path: one for path, one in found.present.entries.items() if path in _PRESENT_DATA}
+                saved = Settings({**saved.entries, **data})
+        if (old := saved or found.present) is not None and old.source:
+            plan = self.old_system.plan(facts.host, old, restore)
+            release = DEBIAN.get(str(facts.image).partition(".")[0], old.release) if old.release else ""
+            lists = await trio.to_thread.run_sync(forecast, plan, release)
+            if pinned is not None and saved is not None and found.present is not None:
+                since = f"all changes since {pinned.taken_at:%Y-%m-%d %H:%M} UTC"
+                lists.lost.append(
+                    Item(f"{since}: provd restores that snapshot until the host has no leftovers")
+                )
+            entry = facts.member or (pinned.facts.membership if pinned else None)
+            found = evolve(found, plan=plan, forecast=lists, links=entry.links if entry else {})
+        return evolve(facts, restoration=found)
+
+    async def add_snapshot_to(self, facts: Facts) -> Facts:
+        """For a running rebuild, which has saved the system already."""
+        pinned = self.old_system.store.read(lambda db: snapshots.pinned(db, facts.host.id))
+        if pinned is None or not pinned.has_archive:
+            return facts
+        plan = self.old_system.plan(facts.host, await self.old_system.open(pinned), pinned.facts.restore)
+        return evolve(facts, restoration=Restoration(plan=plan, links=pinned.facts.membership.links))
+
+    def _with_installer_settings(self, facts: Facts, present: Settings) -> Facts:
+        """Adds address, domain and time zone where no other source has them, as without an SSH key."""
+        if facts.comeback.address is None:
+            facts = evolve(facts, comeback=evolve(facts.comeback, address=network.static_address(present)))
+        if present.source != "api":
+            return facts
+        host = evolve(facts.host, layout=report.layout(present, facts.name, facts.host.layout or Layout()))
+        plan = plan_or_reason(self.config, facts.server_type, host)
+        return facts if isinstance(plan, str) else evolve(facts, host=host, plan=plan)
+
+    async def _script_problem(self, facts: Facts) -> str:
+        try:
+            if facts.profile.script:
+                await own_script.read(self.old_system.profiles.scripts / facts.profile.script)
+        except ProfileFailed as exc:
+            return str(exc)
+        return ""

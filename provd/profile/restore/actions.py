@@ -1,0 +1,259 @@
+"""Carries out a `Plan` on the new system, over SSH.
+
+Each action reads the system first and changes only what differs, so it can run again. It returns what it
+changed, and raises `ProfileFailed`.
+"""
+
+import re
+from collections.abc import Callable
+from shlex import quote
+
+import trio
+
+from provd.domain.errors import ProfileFailed
+from provd.profile import scripts
+from provd.profile.network import ATTEMPT_SECONDS, NETWORK_IN_USE, try_network
+from provd.profile.restore import compare, interfaces, network, paths, software
+from provd.profile.restore.archive import Entry, Files, encode, pack, parents
+from provd.profile.restore.forecast import shown
+from provd.profile.restore.paths import Topic
+from provd.profile.restore.plan import BESIDE, Plan
+from provd.profile.restore.save import Detail, read_settings
+from provd.profile.restore.settings import Settings
+from provd.profile.scripts import Run, run_script
+
+# The archive is complete before a file is replaced. The arguments are links to files of packages, which the
+# new release may not have.
+_WRITE = """\
+archive="$(mktemp "$r/run/provd-files.XXXXXX")" || exit
+trap 'rm -f "$archive"' EXIT
+cat >"$archive" && gzip -t <"$archive" || exit
+tar -xzpmf "$archive" --no-overwrite-dir --keep-directory-symlink -C "$r/" || exit
+for link; do [ -e "$r/$link" ] || rm -f "$r/$link"; done
+"""
+
+# /etc/pve has neither owners nor modes.
+_WRITE_SHARED = """\
+cat >"$r/$1.provd-new" && put "$r/$1" || exit
+case "$1" in */pveproxy-ssl.pem) systemctl reload-or-restart pveproxy >&2 ;; esac
+"""
+
+# One source or package that fails must not cost the others.
+_INSTALL = """\
+apt update
+apt --no-remove install "$@" && exit
+failed=
+for package; do apt --no-remove install "$package" 2>/dev/null || failed="$failed $package"; done
+[ -z "$failed" ] || { echo "E: not installed:$failed" >&2; exit 1; }
+"""
+
+# The installer gives the root volume at most about a quarter of the disk.
+_GROW_ROOT = """\
+set -- "$1" $(lvs --noheadings --nosuffix --units m -o lv_size,vg_free pve/root | sed 's/[.,][0-9]*//g')
+[ $# = 3 ] && [ "$(($1 - $2))" -ge 1024 ] || exit 0
+more="$(($1 - $2 < $3 ? $1 - $2 : $3))"
+[ "$more" = 0 ] || lvextend --resizefs --size "+${more}m" pve/root >&2 || exit
+echo "$(($2 + more)) of $1 MiB for the root volume"
+"""
+
+# The marks are set before the files are written, so that a repeated step still acts on them.
+_MARK = 'for mark; do : >"$r/run/provd-$mark-wanted"; done\n'
+_ACTIVATE = """\
+if [ -e "$r/run/provd-initramfs-wanted" ]; then
+    update-initramfs -u -k all >&2 && rm "$r/run/provd-initramfs-wanted" || exit
+fi
+[ $# = 0 ] || systemctl disable --now -- "$@" >&2
+"""
+
+# Pairs of present and wanted names. Two cards may swap theirs, and a name may be an alternative one so far. A
+# card stays in its bridge. If one fails, all get their names back.
+_RENAME = """\
+name() {
+    ip link property del dev "$1" altname "$2" 2>/dev/null
+    ip link set dev "$1" down && ip link set dev "$1" name "$2"
+}
+status=0
+n=0; for pair; do n=$((n + 1)); name "${pair%=*}" "provd$n" || status=1; done
+for pair; do [ ! -e "$r/sys/class/net/${pair#*=}" ] || status=1; done
+n=0; for pair; do
+    n=$((n + 1)) card="${pair#*=}"
+    [ "$status" = 0 ] && name "provd$n" "$card" || { status=1 card="${pair%=*}"; name "provd$n" "$card"; }
+    ip link set dev "$card" up
+done
+[ "$status" != 0 ] || tar -xzpmf "$d/files" -C "$r/" || status=1
+echo "$status" >"$d/status"
+"""
+_START_RENAME = f"""\
+d="$r/run/provd-cards"
+mkdir "$d" 2>/dev/null || exit 0
+cat >"$d/files"
+r="$r" d="$d" setsid sh -c {quote(_RENAME)} provd "$@" >"$d/log" 2>&1 </dev/null &
+"""
+_AWAIT_RENAME = """\
+d="$r/run/provd-cards"
+[ -d "$d" ] || exit 0
+until [ -s "$d/status" ]; do [ -d "$d" ] || exit 0; sleep 0.2; done
+status="$(cat "$d/status")"
+echo "the cards could not be renamed: $(tail -n 1 "$d/log")" >&2
+rm -rf "$d"
+exit "$status"
+"""
+
+# provd still needs its key in authorized_keys2. Settings that exclude it apply from the next start on.
+_RELOAD_SSH = """\
+if ! settings="$(sshd -T -f "$r/etc/ssh/sshd_config")"; then
+    for file; do
+        mv -f "$r/$file" "$r/$file.dpkg-old"
+        [ ! -e "$r/$file.provd-old" ] || mv -f "$r/$file.provd-old" "$r/$file"
+    done
+    echo "E: sshd rejects its old settings, which are in /etc/ssh with the ending .dpkg-old" >&2
+    exit 1
+fi
+for file; do rm -f "$r/$file.provd-old"; done
+case "$settings" in *authorized_keys2*) systemctl reload ssh >&2 ;; esac
+"""
+_BACK_UP = 'for file; do [ ! -e "$r/$file" ] || cp -p "$r/$file" "$r/$file.provd-old" || exit; done\n'
+
+# The comparison reports what does not start.
+_START = """\
+timeout 60 mount -a >&2
+[ $# = 0 ] || timeout 120 systemctl start -- "$@" >&2
+exit 0
+"""
+
+# A join does not write /etc/network/interfaces.d/sdn.
+_SDN = """\
+grep -qs '"type"' "$r/etc/pve/sdn/.running-config" || exit 0
+pvesh set "/nodes/$(hostname)/network" >&2 && echo "applied the networks of the cluster"
+"""
+
+_ACCOUNTS = re.compile(r"etc/(passwd|group|g?shadow)")
+_SSHD = re.compile(r"etc/ssh/sshd_config(\.d/.*\.conf)?")
+_NO_RESTART = (Topic.NAMES, Topic.SNIPPETS, Topic.GUESTS, Topic.KEYS, Topic.SOURCES, Topic.APT)
+_NEEDED_UNITS = re.compile(
+    r"ssh|corosync|networking|pve-cluster|pve-ha-|pveproxy|pvedaemon|proxmox-first|zfs|ceph"
+)
+
+
+async def restore_packages(run: Run, plan: Plan) -> str:
+    """Users come first, so that packages find them with their old numbers."""
+    new = await read_settings(run, Detail.FILES)
+    first = (Topic.SOURCES, Topic.APT)
+    files = _missing(plan, new, lambda path, topic: topic in first or bool(_ACCOUNTS.fullmatch(path)))
+    await _write(run, plan, files)
+    changes = [f"/{path}" for path in files]
+    if plan.repositories not in (None, software.repositories(Settings({**new.entries, **files}))):
+        await run_script(run, scripts.SOURCES, str(plan.repositories))
+        changes.append(f"the repository {plan.repositories}")
+    if packages := plan.missing_packages(new):
+        await run_script(run, _INSTALL, *packages)
+    return shown([*packages, *changes])
+
+
+async def restore_files(run: Run, plan: Plan) -> str:
+    new = await read_settings(run, Detail.FILES)
+    others = (Topic.SOURCES, Topic.INTERFACES, Topic.CARDS, Topic.NODE)
+    files = _missing(plan, new, lambda path, topic: topic not in others and not _SSHD.fullmatch(path))
+    topics = {_topic(plan, path) for path in files if path.startswith("etc/")}
+    if topics.difference(_NO_RESTART):
+        await run_script(
+            run, _MARK, "restart", *(["initramfs"] if topics & {Topic.KERNEL, Topic.STORAGE} else [])
+        )
+    await _write(run, plan, files)
+    disabled = plan.old.names("disabled") & compare.enabled_units(new.files)
+    # SDN starts its own instances of dnsmasq, and needs the port.
+    disabled = disabled if plan.has_additions else disabled & {"dnsmasq.service"}
+    await run_script(run, _ACTIVATE, *sorted(unit for unit in disabled if not _NEEDED_UNITS.match(unit)))
+    changes = [f"/{path}" for path in files]
+    if not set(plan.kernel_arguments) <= set(new.read("provd/cmdline").split()):
+        await run_script(run, scripts.KERNEL, *plan.kernel_arguments)
+        changes.insert(0, "kernel arguments")
+    if plan.root_size and (grown := await run_script(run, _GROW_ROOT, str(int(plan.root_size * 1024)))):
+        changes.insert(0, grown)
+    return shown(changes)
+
+
+async def restore_network(run: Run, plan: Plan) -> str:
+    """The files are written only after their network has passed the trial."""
+    await _await_rename(run)  # provd may have been restarted during it.
+    new = await read_settings(run, Detail.FILES)
+    links = _missing(plan, new, lambda _, topic: topic is Topic.CARDS)
+    if names := network.renames(plan.card_names, new):
+        # The network of the installer must work with these names too: it is the way back.
+        fallback = {interfaces.MAIN: Entry.of(network.renamed(new.read(interfaces.MAIN), names))}
+        await run_script(run, _MARK, "initramfs")
+        with trio.move_on_after(ATTEMPT_SECONDS):  # The reply is lost if the card goes down first.
+            await run_script(
+                run, _START_RENAME, *map("=".join, names.items()), stdin=pack({**links, **fallback})
+            )
+        await _await_rename(run)
+        new = await read_settings(run, Detail.FILES)
+        if network.renames(plan.card_names, new):
+            raise ProfileFailed(f"the cards {shown(names)} did not get their old names")
+    else:
+        await _write(run, plan, links)
+    if files := _missing(plan, new, lambda _, topic: topic is Topic.INTERFACES):
+        text = interfaces.flattened(network.moved(plan.old, new))
+        await try_network(run, encode(text), sufficient=sorted(compare.expected_interfaces(plan)))
+        # The trial has replaced the main file, even if only an included one was missing.
+        await _write(run, plan, {interfaces.MAIN: new.files[interfaces.MAIN], **files})
+    await run_script(run, _ACTIVATE)
+    return shown(
+        [*(f"{name} is {wanted} again" for name, wanted in names.items()), *(f"/{one}" for one in files)]
+    )
+
+
+async def check_network(run: Run, plan: Plan) -> str:
+    """For a member whose network must stay as it is. Fails if `restore_network` would change it."""
+    new = await read_settings(run, Detail.FILES)
+    if network.renames(plan.card_names, new) or _missing(plan, new, lambda _, one: one is Topic.INTERFACES):
+        raise ProfileFailed(NETWORK_IN_USE)
+    return await restore_network(run, plan)
+
+
+async def _await_rename(run: Run) -> None:
+    while True:
+        with trio.move_on_after(ATTEMPT_SECONDS):
+            await run_script(run, _AWAIT_RENAME)
+            return
+
+
+async def apply_sdn(run: Run) -> str:
+    return await run_script(run, _SDN)
+
+
+async def restore_services(run: Run, plan: Plan) -> str:
+    """Restore what needs the cluster, or could have locked provd out at the restart."""
+    new = await read_settings(run)
+    # A file that the cluster has kept may have been edited since.
+    shared = _missing(plan, new, lambda path, topic: topic is Topic.NODE and path not in new.files)
+    for path, entry in sorted(shared.items()):
+        await run_script(run, _WRITE_SHARED, path, stdin=entry.content)
+    stopped = compare.stopped_units(plan, new)
+    if stopped or plan.mounts:
+        await run_script(run, _START, *stopped)
+    if ssh := _missing(plan, new, lambda path, _: bool(_SSHD.fullmatch(path))):
+        await run_script(run, _BACK_UP, *ssh)
+        await _write(run, plan, ssh)
+        await run_script(run, _RELOAD_SSH, *ssh)
+    return shown(f"/{path}" for path in (*shared, *ssh))
+
+
+def _topic(plan: Plan, path: str) -> Topic:
+    return plan.topics.get(path.removesuffix(BESIDE)) or paths.topic_of(path)
+
+
+def _missing(plan: Plan, new: Settings, wanted: Callable[[str, Topic], bool]) -> Files:
+    return {path: one for path, one in plan.missing_files(new).items() if wanted(path, _topic(plan, path))}
+
+
+async def _write(run: Run, plan: Plan, files: Files) -> None:
+    if not files:
+        return
+    old = plan.old.entries
+    directories = {parent: old[parent] for path in files for parent in parents(path) if parent in old}
+    archive = await trio.to_thread.run_sync(pack, {**directories, **files})
+    links = [
+        path for path, entry in files.items() if paths.is_package_link(path, entry) and path.isprintable()
+    ]
+    await run_script(run, _WRITE, *links, stdin=archive)

@@ -1,0 +1,128 @@
+"""Decides on the network files, card names and /etc/hosts of the new system."""
+
+import re
+from collections.abc import Mapping, Sequence
+from ipaddress import ip_address
+
+from attrs import evolve
+
+from provd.domain.hosts import StaticAddress
+from provd.domain.installation.network import IPInterface
+from provd.profile.restore import interfaces
+from provd.profile.restore.archive import Entry, Files, encode
+from provd.profile.restore.settings import Settings
+
+HOSTS = "etc/hosts"
+
+_CARD = re.compile(r"^(\w[\w.-]{0,14}) ((?:[0-9a-f]{2}:){5}[0-9a-f]{2})$", re.MULTILINE | re.ASCII)
+
+
+def stanzas(system: Settings) -> Sequence[interfaces.Stanza]:
+    return interfaces.stanzas(interfaces.flattened(system))
+
+
+def addresses(system: Settings) -> Sequence[IPInterface]:
+    return [address for stanza in stanzas(system) for address in stanza.addresses]
+
+
+def cards(system: Settings) -> Mapping[str, str]:
+    """The names by MAC address. An address that several cards share cannot pin a name."""
+    found = _CARD.findall(system.read("provd/cards"))
+    macs = [mac for _, mac in found]
+    return {mac: name for name, mac in found if macs.count(mac) == 1}
+
+
+def link_files(names: Mapping[str, str], own: Files) -> Files:
+    """Files that pin these names. udev uses only one file per card, so an `own` one gets the name."""
+    files = dict(own)
+    for mac, name in names.items():
+        matching = {path: entry for path, entry in own.items() if mac in entry.text.lower()}
+        if any(f"Name={name}" in entry.text.split() for entry in (matching or own).values()):
+            continue
+        for path, entry in matching.items():
+            if sum(other in entry.text.lower() for other in names) == 1:
+                text = re.sub(r"(?m)^Name(Policy)?=.*\n?", "", entry.text)
+                files[path] = Entry.of(text.replace("[Link]", f"[Link]\nName={name}"))
+        if not matching:
+            # Proxmox VE's own tools look for pinned names here.
+            files[f"usr/local/lib/systemd/network/50-pmx-{name}.link"] = Entry.of(
+                f"[Match]\nMACAddress={mac}\nType=ether\n\n[Link]\nName={name}\n"
+            )
+    return files
+
+
+def renames(names: Mapping[str, str], new: Settings) -> Mapping[str, str]:
+    """The wanted name of each card of the new system that has another one."""
+    return {name: names[mac] for mac, name in cards(new).items() if names.get(mac, name) != name}
+
+
+def renamed(text: str, names: Mapping[str, str]) -> str:
+    return re.sub(r"[\w-]+", lambda word: names.get(word[0]) or word[0], text)
+
+
+def management(system: Settings) -> tuple[IPInterface, str] | None:
+    """The address with the default route, and its gateway. IPv4 comes first."""
+    found = [
+        (address, gateway)
+        for stanza in stanzas(system)
+        for gateway in stanza.values("gateway")
+        for address in stanza.addresses
+        if (":" in gateway) == (address.version == 6)
+    ]
+    return min(found, key=lambda one: one[0].version, default=None)
+
+
+def static_address(system: Settings) -> StaticAddress | None:
+    """The management address as an option for the installer."""
+    if (found := management(system)) is None:
+        return None
+    address, gateway = found
+    try:
+        return StaticAddress(
+            cidr=address, gateway=ip_address(gateway), dns=ip_address([*name_servers(system), gateway][0])
+        )
+    except ValueError:
+        return None
+
+
+def name_servers(system: Settings) -> Sequence[str]:
+    return [server for key, server in system.rows("etc/resolv.conf", 2) if key == "nameserver"]
+
+
+def management_ports(system: Settings) -> frozenset[str]:
+    """The interfaces that carry the management address without a VLAN tag."""
+    every, address = stanzas(system), management(system)
+    own = [one for one in every if address is not None and address[0] in one.addresses]
+    found = {one.name for one in own}
+    for one in own:
+        if not any(option.startswith("tag=") for option in one.values("ovs-options")):
+            found.update(one.values("ovs-bridge"))
+    for _ in ("bridge", "bond"):
+        found |= {port for one in every if one.name in found for port in one.ports}
+    return frozenset(found)
+
+
+def moved(old: Settings, new: Settings) -> Settings:
+    """The old settings with the management address and gateway of the new system."""
+    before, after = management(old), management(new)
+    if before is None or after is None or before == after:
+        return old
+    if after[0].ip != before[0].ip and after[0].ip in {one.ip for one in addresses(old)}:
+        return old
+    ip = re.escape(str(before[0].ip))
+    entries = dict(old.entries)
+    for path in {HOSTS, *interfaces.files(old)} & entries.keys():
+        text = re.sub(rf"(address\s+){ip}(/\d+)?(?!\S)", rf"\g<1>{after[0]}", old.read(path))
+        text = re.sub(rf"(?<![\w.:]){ip}(?![\w.])", str(after[0].ip), text)
+        text = re.sub(rf"(gateway\s+){re.escape(before[1])}(?!\S)", lambda line: line[1] + after[1], text)
+        entries[path] = evolve(entries[path], content=encode(text))
+    return Settings(entries)
+
+
+def hosts(old: Settings, new: Settings) -> str:
+    """The old file. Lines with new names, such as another domain, come first and so take precedence."""
+    if set(old.lines(HOSTS)) <= set(new.lines(HOSTS)):
+        return new.read(HOSTS)
+    known = {name for line in old.lines(HOSTS) for name in line.split()[1:]}
+    added = [line for line in new.lines(HOSTS) if not known.issuperset(line.split()[1:])]
+    return "".join(f"{line}\n" for line in added) + old.read(HOSTS)

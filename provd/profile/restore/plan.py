@@ -1,0 +1,215 @@
+"""Decides what the new system gets from the old one. The forecast, the steps and the comparison ask it."""
+
+import re
+from collections.abc import Iterable, Mapping, Sequence
+from functools import cached_property
+from hashlib import md5
+
+from attrs import evolve, frozen
+
+from provd.domain.hosts import IPAddress
+from provd.domain.installation.network import IPInterface
+from provd.domain.installation.profile import NO_PROFILE, Profile, Repositories
+from provd.domain.installation.restore import Restore
+from provd.profile.restore import accounts, interfaces, mounts, network, paths, software
+from provd.profile.restore.archive import Entry, Files, encode
+from provd.profile.restore.mounts import Mount
+from provd.profile.restore.paths import Topic
+from provd.profile.restore.settings import Settings
+
+BESIDE = ".dpkg-old"
+"""The ending of an old file beside the new one. Programs that read whole directories ignore it."""
+
+NOT_CHOSEN = "not chosen"
+TOO_LARGE = "over the size limits"
+CONFIGURED = "replaced by the profile or the host's options"
+OLD_RELEASE = "for another release of Debian"
+
+KEYS = "root/.ssh/authorized_keys2"
+
+_ANY_RELEASE = re.compile(r"(?!etc/).*|etc/(aliases|environment|hosts\.\w+|motd|postfix/main\.cf)", re.DOTALL)
+"""Additions that replace the file of a new release."""
+
+
+@frozen(slots=False)
+class Plan:
+    old: Settings
+    restore: Restore
+    profile: Profile = NO_PROFILE
+    configured: frozenset[str] = frozenset()
+    """Files that the installer writes from options of the host."""
+    root_size: float | None = None
+    """The GiB of the old root volume, which can be more than the installer gives it."""
+
+    @cached_property
+    def topics(self) -> Mapping[str, Topic]:
+        """The files that can come back as a whole."""
+        found = paths.topics(self.old)
+        return {path: one for path, one in found.items() if one not in (Topic.INSTALLATION, Topic.MERGED)}
+
+    @cached_property
+    def skipped(self) -> Mapping[str, int]:
+        return self.old.sizes("skipped")
+
+    @property
+    def is_clean(self) -> bool:
+        return self.restore is Restore.CLEAN
+
+    @property
+    def has_additions(self) -> bool:
+        return self.restore is Restore.EVERYTHING
+
+    @property
+    def has_network(self) -> bool:
+        return not self.is_clean and self.profile.network is None and interfaces.MAIN in self.old.files
+
+    @property
+    def addresses(self) -> Sequence[IPInterface]:
+        """Those that come back in addition to the management address."""
+        management, _ = network.management(self.old) or (None, "")
+        return [one for one in network.addresses(self.old) if self.has_network and one != management]
+
+    def links(self, former: Mapping[int, str]) -> Sequence[IPAddress]:
+        """Those of `addresses` that were its corosync links, in their order."""
+        own = {str(one.ip): one.ip for one in self.addresses}
+        hosts = {name: ip for ip, *names in map(str.split, self.old.lines(network.HOSTS)) for name in names}
+        return [own[ip] for _, link in sorted(former.items()) if (ip := hosts.get(link, link)) in own]
+
+    @property
+    def card_names(self) -> Mapping[str, str]:
+        """By MAC address. With a network from the profile, only the names that it uses are pinned."""
+        used = {
+            name.partition(".")[0] for one in self.profile.network or () for name in (one.name, *one.lower)
+        }
+        return {
+            mac: name for mac, name in network.cards(self.old).items() if self.has_network or name in used
+        }
+
+    @property
+    def repositories(self) -> Repositories | None:
+        if self.profile.subscription_key:
+            return Repositories.ENTERPRISE
+        return self.profile.repositories or (None if self.is_clean else software.repositories(self.old))
+
+    @property
+    def kernel_arguments(self) -> Sequence[str]:
+        if self.is_clean or self.profile.kernel_arguments is not None:
+            return ()
+        return list(filter(software.PLAIN_ARGUMENT.fullmatch, software.kernel_arguments(self.old)))
+
+    @property
+    def mounts(self) -> Sequence[Mount]:
+        return [] if self.is_clean else [one for one in mounts.mounts(self.old) if not one.problem]
+
+    def missing_packages(self, new: Settings) -> Sequence[str]:
+        wanted = set() if self.is_clean else software.essential_packages(self.old)
+        if "cryptsetup" in wanted and self.old.release == "bookworm" != new.release:
+            wanted.add("systemd-cryptsetup")  # It was a part of systemd.
+        if self.has_additions:
+            same = self.old.release == new.release
+            wanted |= software.added_packages(self.old) if same else software.notable_packages(self.old)
+        return sorted(wanted - new.names("installed"))
+
+    def obstacle(self, path: str, release: str) -> str:
+        """Why a file does not come back to a system with that release of Debian. Empty: it does."""
+        topic = self.topics[path]
+        is_source = topic is Topic.SOURCES
+        is_official = is_source and software.is_official(self.old, path)
+        is_addition = topic is Topic.ADDITIONS or (is_source and not is_official)
+        if self.is_clean or (is_addition and not self.has_additions):
+            return NOT_CHOSEN
+        if path in self.skipped:
+            return TOO_LARGE
+        if self._is_configured(path) or (is_official and self._names_repositories):
+            return CONFIGURED
+        if is_source and self.old.source == "api" and not is_official:
+            return "their keys cannot be read without an SSH key"
+        is_other = release != self.old.release
+        if is_source and is_other and (is_official or not software.fits_release(self.old, path, release)):
+            return OLD_RELEASE
+        return ""
+
+    @property
+    def _names_repositories(self) -> bool:
+        return bool(self.profile.repositories or self.profile.subscription_key)
+
+    def _is_configured(self, path: str) -> bool:
+        profile = self.profile
+        named: Mapping[str, object] = {
+            Topic.INTERFACES: profile.network,
+            Topic.CARDS: profile.network,
+            Topic.TIME: profile.ntp,
+            "etc/resolv.conf": profile.dns,
+            "etc/modprobe.d/provd-passthrough.conf": profile.pci_passthrough,
+            KEYS: profile.ssh_keys,
+        }
+        return path in self.configured or named.get(path, named.get(self.topics[path])) is not None
+
+    def conflicts(self, new: Settings) -> Sequence[str]:
+        """Changed files whose package has changed them too. The new system keeps its own."""
+        return [path for path in self._carried(new) if self._conflicts(path, new)]
+
+    def _conflicts(self, path: str, new: Settings) -> bool:
+        old, topic = self.old, self.topics[path]
+        # The network has to work, and FRR reads the files of its earlier releases.
+        if topic in (Topic.SOURCES, Topic.INTERFACES) or path.startswith("etc/frr/"):
+            return False
+        if old.files[path].link or old.files[path].matches(new.files.get(path)):
+            return False
+        if path in old.defaults and path in new.defaults:
+            return old.defaults[path] != new.defaults[path]
+        exists = path in new.files or path in new.defaults or bool(paths.STOCK.fullmatch(path))
+        is_other = old.release != new.release
+        return exists and is_other and topic is Topic.ADDITIONS and not _ANY_RELEASE.fullmatch(path)
+
+    def _carried(self, new: Settings) -> Sequence[str]:
+        packaged = set(new.lines("provd/packaged")) - new.defaults.keys()
+        return [
+            path
+            for path in self.topics
+            if path in self.old.files and path not in packaged and not self.obstacle(path, new.release)
+        ]
+
+    def missing_files(self, new: Settings) -> Files:
+        """What has to be written to the new system. Empty once it is restored."""
+        old = network.moved(self.old, new)
+        files = {
+            path + (BESIDE if self._conflicts(path, new) else ""): old.files[path]
+            for path in self._carried(new)
+        }
+        own_links = {path: one for path, one in files.items() if self.topics.get(path) is Topic.CARDS}
+        files |= network.link_files(self.card_names, own_links)
+        for path, text in self._merged(old, new, files).items():
+            files[path] = evolve(new.files.get(path) or old.files[path], content=encode(text), link="")
+        if "etc/sysctl.conf" in files and old.release != new.release:
+            # Debian 13 reads only the directory.
+            files["etc/sysctl.d/99-sysctl.conf"] = Entry(link="../sysctl.conf")
+        return {path: entry for path, entry in files.items() if not _has(new, path, entry)}
+
+    def _merged(self, old: Settings, new: Settings, files: Files) -> Mapping[str, str]:
+        """The files that combine lines of both systems."""
+        texts = dict(accounts.merged(old, new)) if self.has_additions else {}
+        if network.HOSTS in files:
+            texts[network.HOSTS] = network.hosts(old, new)
+        if KEYS in files:  # The new file has the key with which provd is logged in.
+            texts[KEYS] = _with_lines(
+                new, KEYS, (one for one in old.lines(KEYS) if "expiry-time=" not in one)
+            )
+        if not self.is_clean and (volumes := [one.text for one in mounts.encrypted(old) if not one.problem]):
+            texts["etc/crypttab"] = _with_lines(new, "etc/crypttab", volumes)
+        if any(software.is_official(old, path) for path in software.source_files(old) if path in files):
+            for path in software.source_files(new):
+                if path not in old.files and software.is_official(new, path):
+                    texts[path] = "# The old system did not have these sources.\n"
+        return texts
+
+
+def _has(system: Settings, path: str, entry: Entry) -> bool:
+    if path in system.files or path in system.lines("provd/deleted"):
+        return entry.matches(system.files.get(path))
+    return system.defaults.get(path) == md5(entry.content, usedforsecurity=False).hexdigest()
+
+
+def _with_lines(system: Settings, path: str, lines: Iterable[str]) -> str:
+    added = [line for line in lines if line not in system.lines(path)]
+    return "".join(f"{line}\n" for line in [*system.read(path).splitlines(), *added])

@@ -1,0 +1,1 @@
+ALTER TABLE renewals ADD COLUMN restore TEXT NOT NULL DEFAULT 'essentials';
