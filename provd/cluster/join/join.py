@@ -18,11 +18,11 @@ from provd.cluster.api.member import CertificateChanged, CorosyncFiles, LoginRef
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.join import commands
 from provd.cluster.join.addresses import add_names, read_addresses, resolve_names
-from provd.cluster.join.quorum_guard import guard_quorum
 from provd.cluster.join.rules import fit_links, leftovers, membership_problem, obstacle
 from provd.cluster.leave.remove_node import ManualStepNeeded, remove_node
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
+from provd.cluster.quorum_guard import guard_quorum
 from provd.cluster.ssh.host import HostSsh
 from provd.domain.activity import Event
 from provd.domain.cluster.links import HostAddress, host_addresses

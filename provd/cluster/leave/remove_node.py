@@ -12,6 +12,7 @@ from provd.cluster.changes import ClusterAdmin
 from provd.cluster.leave import commands as leave_commands
 from provd.cluster.leave.rules import why_not_without
 from provd.cluster.operation_context import OperationContext
+from provd.cluster.quorum_guard import guard_quorum
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import ClusterFailed
@@ -76,6 +77,7 @@ async def _next_step(
         if old_system is not None:
             if reason := why_not_without(cluster, node, frozenset(), can_lower_expected=True):
                 raise ClusterFailed(reason)
+            await guard_quorum(context, admin, cluster, entry.votes)
             await old_system.run(leave_commands.stop_corosync_command())
         return Event.CLUSTER_REMOVAL_WAITS, f"waiting until the cluster sees {node} offline"
     if not cluster.quorate:

@@ -101,6 +101,24 @@ async def test_a_running_member_leaves_and_restarts(world: World) -> None:
     assert world.membership_lock.holder() is None
 
 
+@pytest.mark.parametrize("world", [2], indirect=True)
+async def test_the_last_member_regains_quorum_without_provd(world):
+    """HA would reset it if provd died after it had stopped corosync on the other one."""
+    with world.lab.cluster.edit() as state:
+        state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
+    member = await world.leaver("pve2")
+    async with trio.open_nursery() as nursery:
+        nursery.start_soon(world.cluster_leave.leave_and_restart, member)
+        await world.reported(Event.CLUSTER_REMOVAL_WAITS)
+        nursery.cancel_scope.cancel()
+    assert not world.lab.cluster.read().nodes["pve2"].online
+    with trio.fail_after(TIMEOUT):
+        while not world.lab.cluster.read().quorate:
+            await trio.sleep(0.1)
+    await world.cluster_leave.leave_and_restart(member)
+    assert world.nodes() == ["pve1"]
+
+
 async def test_changes_nothing_without_the_lock(world: World) -> None:
     """Also after a restart of the daemon."""
     member, other = await world.leaver("pve2"), await world.leaver("pve3", Stage.ASKED)

@@ -1,9 +1,9 @@
-"""Keeps the only member of a cluster from being reset while a second one joins.
+"""Keeps the only member of a cluster from being reset while a second one joins or leaves.
 
-It has no quorum from `pvecm addnode` until the new node votes. Without quorum, HA cannot renew its locks and
-stops updating the watchdog, which expires after 60 s (pve-ha-manager, watchdog-mux.c). So a script on the
-member lowers the expected votes whenever only the new node is missing. It runs detached, because provd can
-die meanwhile. Corosync raises the expected votes again when the new node arrives (votequorum(5)).
+It has no quorum while the other node is listed but does not vote. Without quorum, HA cannot renew its locks
+and stops updating the watchdog, which expires after 60 s (pve-ha-manager, watchdog-mux.c). So a script on the
+member lowers the expected votes whenever only that node is missing. It runs detached, because provd can die
+meanwhile. Corosync raises the expected votes again when the node arrives (votequorum(5)).
 """
 
 from shlex import quote
@@ -80,8 +80,8 @@ async def guard_quorum(context: OperationContext, admin: ClusterAdmin, cluster: 
         if not await admin.uses_ha(context.password, avoid=hostname):
             return
         raise ClusterFailed(
-            f"HA would reset {member.name} if the join hangs; provd needs a shell there to prevent it: {exc}"
+            f"HA would reset {member.name} without quorum; provd needs a shell there to prevent it: {exc}"
         ) from exc
     if GUARDING in done.stdout:
-        message = f"{member.name} keeps its quorum during the join, so that HA does not reset it"
+        message = f"{member.name} keeps its quorum without {hostname}, so that HA does not reset it"
         await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
