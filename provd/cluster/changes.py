@@ -7,6 +7,7 @@ mode, expected votes and the clean-up, Proxmox VE 9 only has command line tools,
 from base64 import b64decode
 from collections.abc import AsyncIterator, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
+from functools import partial
 
 import trio
 from attrs import frozen
@@ -20,8 +21,9 @@ from provd.cluster.leave import commands as leave_commands
 from provd.cluster.leave.ha_rules import forget_node
 from provd.cluster.ssh.member_keys import MemberKeys
 from provd.cluster.ssh.shell import shell
+from provd.cluster.status.affinity import read_displaced
 from provd.cluster.status.machine import Machine, describe_command, parse_description
-from provd.cluster.status.migrations import migrations_command, parse_migrations
+from provd.cluster.status.migrations import read_migrations
 from provd.cluster.status.survey import (
     read_cluster,
     read_guests,
@@ -122,12 +124,13 @@ class ClusterAdmin:
         return await read_guests(member)
 
     async def free_members(self, password: Secret | None, *, avoid: str) -> Sequence[str]:
-        """Other members that guests can move to. The one with the most free memory comes first."""
+        """Other members that guests can move to."""
         member = await self._connection.member(password, avoid={avoid})
-        free = {node.node: node.maxmem - node.mem for node in await read_online_nodes(member)}
         closed = {name.lower() for name in (avoid, *await read_ha_maintenance(member))}
-        open_ones = [name for name in free if name.lower() not in closed]
-        return sorted(open_ones, key=lambda name: -free[name])
+        return [row.node for row in await read_online_nodes(member) if row.node.lower() not in closed]
+
+    async def displaced_from(self, name: str, password: Secret | None) -> frozenset[int]:
+        return await read_displaced(await self._connection.member(password, avoid={name}), name)
 
     async def remove_node(self, name: str, password: Secret | None) -> None:
         """Run `pvecm delnode`. It fails if the node was removed before."""
@@ -151,10 +154,11 @@ class ClusterAdmin:
 
     async def forget_in_ha_rules(self, name: str, password: Secret | None) -> list[str]:
         """Remove a node from all HA rules and groups, and return their old values as messages. Needs
-        root's password."""
+        root's password or the SSH key."""
         member = await self._connection.member(password, avoid={name})
         rules = [rule for rule in await read_ha_rules(member) if name in rule.nodes]
-        return [await forget_node(member, rule, name) for rule in rules]
+        run = None if member.is_root or self.key is None else partial(self.run, avoid=name)
+        return [await forget_node(member, rule, name, run) for rule in rules]
 
     async def is_in_maintenance(self, name: str, password: Secret | None) -> bool:
         member = await self._connection.member(password, avoid={name})
@@ -205,9 +209,7 @@ class ClusterAdmin:
 
     async def migrations(self, node: str, guests: Sequence[Guest]) -> Migrations:
         """How these guests of one node can move. Raises `ClusterFailed` and `SshFailed`."""
-        async with self.open_node(node) as session:
-            done = await session.run(migrations_command(node, guests))
-        return parse_migrations(done.stdout, guests, node)
+        return await read_migrations(self.open_node, node, guests)
 
     async def machine_of(self, name: str) -> Machine | None:
         """What the running system of a member reports about its machine. None: provd could not log in."""

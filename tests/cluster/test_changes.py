@@ -155,17 +155,16 @@ async def test_keeps_the_configurations_of_guests(lab: Lab) -> None:
     assert guest.read_text() == "a machine"
 
 
-async def test_removes_a_node_from_ha_rules(lab: Lab) -> None:
-    """The result describes the old rules, so that an operator can restore them. A token is not sufficient."""
+@pytest.mark.parametrize("password", [PASSWORD, None], ids=["password", "key"])
+async def test_removes_a_node_from_ha_rules(lab: Lab, password) -> None:
+    """The result describes the old rules, so that an operator can restore them."""
     with lab.cluster.edit() as state:
         state.ha_rules = [
             HaRule(rule="prefers", nodes=["pve3:2", "pve1"], resources=["vm:100"]),
             HaRule(rule="only", nodes=["pve3"], resources=["vm:101"]),
             HaRule(rule="others", nodes=["pve1", "pve2"], resources=["vm:102"]),
         ]
-    with pytest.raises(ClusterFailed, match="still names pve3"):
-        await lab.admin.forget_in_ha_rules("pve3", None)
-    said = await lab.admin.forget_in_ha_rules("pve3", PASSWORD)
+    said = await lab.admin.forget_in_ha_rules("pve3", password)
     assert sorted(said) == [
         "the HA rule only (nodes: pve3) was removed, because it named no other node",
         "the HA rule prefers (nodes: pve3:2,pve1) no longer names it",

@@ -26,7 +26,7 @@ from provd.domain.cluster.cluster import (
     Storage,
     Survey,
 )
-from provd.domain.cluster.migration import Migration, Migrations
+from provd.domain.cluster.migration import Capacity, Migration, Migrations
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, StaticAddress
 from provd.domain.installation.boot_mode import BootMode
 from provd.domain.installation.layout import Layout
@@ -160,7 +160,9 @@ def moving(it: Facts, *guests: Guest, ha_services: tuple[HaService, ...] = (), *
     """One other member has 10 GiB for them."""
     alike = {"nodes": OTHERS, **alike}
     each = [Migration(guest=one, **alike) for one in guests]
-    migrations = Migrations(each=each, room={("pve1", "tank"): 10 * GB})
+    migrations = Migrations(
+        each=each, room={("pve1", "tank"): 10 * GB}, capacities=dict.fromkeys(OTHERS, Capacity())
+    )
     return evolve(seen(it, guests=guests, ha_services=ha_services), migrations=migrations)
 
 

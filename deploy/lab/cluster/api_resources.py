@@ -17,7 +17,7 @@ NODE_AFFINITY = "node-affinity"
 
 def rules(request: Request) -> Any:
     _only_with_rules(request)
-    return [_rule_row(number, rule) for number, rule in enumerate(request.state.ha_rules, 1)]
+    return [rule_row(number, rule) for number, rule in enumerate(request.state.ha_rules, 1)]
 
 
 def change_rule(request: Request) -> None:
@@ -128,7 +128,7 @@ def storages(request: Request) -> Any:
     ]
 
 
-def _rule_row(order: int, rule: HaRule) -> dict[str, Any]:
+def rule_row(order: int, rule: HaRule) -> dict[str, Any]:
     own = (
         {"nodes": ",".join(rule.nodes), "strict": int(rule.strict)}
         if rule.type == NODE_AFFINITY

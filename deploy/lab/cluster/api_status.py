@@ -119,6 +119,10 @@ def ha_manager(request: Request) -> Any:
     return {
         "manager_status": {
             "node_status": ha.manager_status(request.state),
+            "service_status": {
+                one.sid: {"maintenance_node": one.maintenance_node} if one.maintenance_node else {}
+                for one in request.state.ha_resources
+            },
             "node_request": {name: {"maintenance": 1} for name in request.state.ha_maintenance},
         },
         "quorum": {"node": request.view.node, "quorate": int(request.state.quorate)},

@@ -3,8 +3,10 @@
 import json
 import re
 import sys
+from typing import Any
 
-from deploy.lab.cluster import ha, migration
+from deploy.lab.cluster import ha, migration, node_offer
+from deploy.lab.cluster.api_resources import rule_row
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.pvecm import DIED
 from deploy.lab.cluster.services import cluster_of
@@ -29,28 +31,79 @@ def pvesh(machine: Machine, words: list[str]) -> int:
     options = dict(zip(rest[::2], rest[1::2], strict=True))
     state = cluster_of(machine).read()
     try:
-        if (verb, path, options.get("--type")) == ("get", "/cluster/resources", "storage"):
-            print(json.dumps(migration.storage_rows(state), separators=(",", ":")))
-            return 0
-        found = re.fullmatch(r"/nodes/([^/]+)/(qemu|lxc)/(\d+)/(migrate|status/current|status/start)", path)
-        assert found is not None, f"not simulated: {words}"
-        node, kind, vmid, action = found.groups()
-        if node not in state.nodes or not state.nodes[node].online:
-            raise Refused("ssh: connect to host: No route to host\nproxy handler failed")
-        guest = _find(state, node, kind, vmid)
-        match verb, action:
-            case "get", "migrate":
-                assert kind == "qemu", "containers have no useful preconditions"
-                print(json.dumps(migration.preconditions(state, guest), separators=(",", ":")))
-            case "get", "status/current":
-                print(json.dumps({"status": guest.status, "vmid": guest.vmid}, separators=(",", ":")))
-            case "create", "status/start":
-                _change(machine, node, kind, ["start", vmid])
-            case "create", "migrate":
-                _change(machine, node, kind, ["migrate", vmid, options["--target"]])
+        if verb == "get":
+            print(json.dumps(_get(machine, state, path), separators=(",", ":")))
+        elif path.startswith("/cluster/ha/"):
+            _change_rule(machine, verb, path.rpartition("/")[2], options)
+        else:
+            guest, action = _guest_at(state, path)
+            target = [options["--target"]] if action == "migrate" else []
+            _change(machine, guest.node, guest.type, [action, str(guest.vmid), *target])
     except Refused as refusal:
         return _die(str(refusal))
     return 0
+
+
+def perl(machine: Machine, words: list[str]) -> int:
+    """Only a script that reads the paths in its arguments from the API."""
+    _, script, *paths = words
+    assert "PVE::API2->find_handler" in script, f"not simulated: {words}"
+    state = cluster_of(machine).read()
+    for path in paths:
+        try:
+            print(path, json.dumps(_get(machine, state, path)))
+        except Refused as refusal:
+            print(path, refusal)
+    return 0
+
+
+def free(machine: Machine, words: list[str]) -> int:
+    """`free -b`."""
+    total, used = node_offer.memory(cluster_of(machine).read(), machine.read().hostname)
+    print(f"  total used free shared buff/cache available\nMem: {total} {used} 0 0 0 {total - used}")
+    return 0
+
+
+def _get(machine: Machine, state: ClusterState, path: str) -> Any:
+    match path:
+        case "/cluster/resources":
+            return migration.storage_rows(state) + [
+                {"type": "node", "node": name, "status": "online" if node.online else "offline"}
+                for name, node in state.nodes.items()
+            ]
+        case "/storage":
+            return [
+                {"storage": one.storage, "path": node_offer.path_of(one.storage)} for one in state.storages
+            ]
+        case "/cluster/ha/status/current":
+            return ha.status_rows(state, machine.read().hostname)
+        case "/cluster/ha/rules":
+            return [rule_row(order, rule) for order, rule in enumerate(state.ha_rules, 1)]
+        case "/cluster/ha/groups":
+            raise Refused("cannot index groups: ha groups have been migrated to rules")
+    guest, action = _guest_at(state, path)
+    if action == "current":
+        return {"status": guest.status, "vmid": guest.vmid}
+    assert guest.type == "qemu", "containers have no useful preconditions"
+    return migration.preconditions(state, guest)
+
+
+def _guest_at(state: ClusterState, path: str) -> tuple[Guest, str]:
+    found = re.fullmatch(r"/nodes/([^/]+)/(qemu|lxc)/(\d+)/(?:status/)?(migrate|current|start)", path)
+    assert found is not None, f"not simulated: {path}"
+    node, kind, vmid, action = found.groups()
+    if node not in state.nodes or not state.nodes[node].online:
+        raise Refused("ssh: connect to host: No route to host\nproxy handler failed")
+    return _find(state, node, kind, vmid), action
+
+
+def _change_rule(machine: Machine, verb: str, name: str, options: dict[str, str]) -> None:
+    with cluster_of(machine).edit() as state:
+        rule = next(one for one in state.ha_rules if one.rule == name)
+        if verb == "delete":
+            state.ha_rules.remove(rule)
+        else:
+            rule.nodes = options["--nodes"].split(",")
 
 
 def _run(machine: Machine, kind: str, words: list[str]) -> int:
@@ -72,6 +125,8 @@ def _change(machine: Machine, node: str, kind: str, words: list[str]) -> None:
             case "start":
                 if guest.starts_on and node not in guest.starts_on:
                     raise Refused("start failed: a device does not exist")
+                if problem := next(node_offer.start_problems(state, guest, node), ""):
+                    raise Refused(problem)
                 guest.status = "running"
             case "shutdown":
                 assert "--forceStop" not in rest, "provd never stops a guest hard"
@@ -89,7 +144,7 @@ def _migrate(state: ClusterState, guest: Guest, target: str, options: dict[str, 
         raise Refused("400 Parameter verification failed.\ntarget: target is local node.")
     if target not in state.nodes:
         raise Refused(f"no such cluster node '{target}'")
-    online = guest.status == "running"
+    online = guest.status != "stopped"
     if online and guest.type == "lxc":
         raise Refused("can't migrate running container without --online or --restart")
     if online and options.get("--online") != "1":

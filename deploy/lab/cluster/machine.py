@@ -26,6 +26,7 @@ SHARED = ("ceph.conf", "corosync.conf", "nodes", "priv", "pve-root-ca.pem")
 PROGRAMS = (
     *("pvecm", "systemctl", "corosync-quorumtool", "corosync-cfgtool"),
     *("ceph", "ceph-volume", "pveceph"),
+    *("free", "perl"),
     *("getent", "ha-manager", "ifreload", "ip", "pct", "pvesh", "pveum", "qm"),
 )
 CALL_PROGRAM = Path(__file__).with_name("call_program.py")

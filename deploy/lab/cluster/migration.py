@@ -7,6 +7,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
+from deploy.lab.cluster import node_offer
 from deploy.lab.cluster.state import ClusterState, Guest, Storage
 
 DISK = re.compile(r"(?:scsi|virtio|sata|ide|efidisk|tpmstate|unused|rootfs|mp)\d*")
@@ -19,7 +20,7 @@ def preconditions(state: ClusterState, guest: Guest) -> dict[str, Any]:
     mapped = _mapped(guest)
     lacking = {node: _lacking(state, guest, node) for node in state.nodes if node != guest.node}
     return {
-        "running": int(guest.status == "running"),
+        "running": int(guest.status != "stopped"),
         "allowed_nodes": [node for node, lacks in lacking.items() if not lacks],
         "not_allowed_nodes": lacking,  # also the allowed ones, as empty objects
         "local_disks": [
@@ -86,12 +87,15 @@ def _machine_problems(
     for volume, options in _volumes(guest):
         storage = _storage(state, volume)
         if not storage.shared and (
-            "media=cdrom" in options
+            ("media=cdrom" in options and not volume.endswith("cloudinit"))
+            or _is_foreign(guest, volume)
             or (guest.snapshots and (online or not _keeps_snapshots(storage, volume)))
             or _is_clone(volume)
         ):
             yield "Problem found while scanning volumes - can't migrate VM - check log"
     yield from _too_small(state, guest, target)
+    if online:
+        yield from node_offer.start_problems(state, guest, target)
 
 
 def _container_problems(state: ClusterState, guest: Guest, target: str) -> Iterator[str]:
@@ -103,7 +107,7 @@ def _container_problems(state: ClusterState, guest: Guest, target: str) -> Itera
         if storage.nodes and target not in storage.nodes:
             yield f"storage '{storage.storage}' is not available on node '{target}'"
         snapshots = guest.snapshots and storage.type not in ("zfspool", "btrfs")
-        if not storage.shared and (snapshots or _is_clone(volume)):
+        if not storage.shared and (snapshots or _is_clone(volume) or _is_foreign(guest, volume)):
             yield "migration aborted"
     yield from _too_small(state, guest, target)
 
@@ -153,6 +157,10 @@ def _size(options: str) -> int:
 
 def _keeps_snapshots(storage: Storage, volume: str) -> bool:
     return storage.type == "zfspool" or volume.endswith(".qcow2")
+
+
+def _is_foreign(guest: Guest, volume: str) -> bool:
+    return f"-{guest.vmid}-" not in volume
 
 
 def _is_clone(volume: str) -> bool:

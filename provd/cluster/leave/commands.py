@@ -56,7 +56,7 @@ start() {
 }
 migrate() {
     ls "${PROVD_ROOT:-}/etc/pve/nodes/$node"/*/"$vmid.conf" >/dev/null || return 0
-    if [ "$("$program" status "$vmid")" != "status: running" ]; then
+    if [ "$("$program" status "$vmid")" = "status: stopped" ]; then
         [ "$kind" = lxc ] || set -- --force 1
         "$program" migrate "$vmid" "$target" "$@"
     elif [ -z "$timeout" ]; then
@@ -83,6 +83,7 @@ exit "$status"
 # --- on another member ---------------------------------------------------------------------------
 
 # Exit status 3: the directory has configurations of guests, which only the operator may delete.
+# Without lrm_status, HA forgets that the node is in maintenance, and sends it services as soon as it joins.
 _TIDY = """\
 r="${PROVD_ROOT:-}"
 name="$1" keep="$3"
@@ -99,13 +100,14 @@ if [ ! -e "$r$copy" ]; then
 fi
 status=0
 if [ -d "$nodes/$name" ]; then
+    grep -qs '"mode":"maintenance"' "$nodes/$name/lrm_status" || rm -f "$nodes/$name/lrm_status"
     guests="$(ls "$nodes/$name/qemu-server" "$nodes/$name/lxc" 2>/dev/null | sed -n 's/\\.conf$//p')"
     if [ -n "$guests" ]; then
         echo "guests" $guests
         status=3
-    elif [ -n "$keep" ] && ls "$nodes/$name" | grep -qE '^(host.fw|config|pveproxy-ssl.pem)$'; then
+    elif [ -n "$keep" ] && ls "$nodes/$name" | grep -qE '^(host.fw|config|pveproxy-ssl.pem|lrm_status)$'; then
         find "$nodes/$name" -mindepth 1 -maxdepth 1 ! -name host.fw ! -name config ! -name 'pveproxy-ssl.*' \\
-            -exec rm -rf {} + || exit 1
+            ! -name lrm_status -exec rm -rf {} + || exit 1
     else
         rm -rf "$nodes/$name" || exit 1
     fi
@@ -121,6 +123,9 @@ exit "$status"
 _MAINTENANCE = """\
 ha-manager crm-command node-maintenance "$2" "$1"
 """
+
+NOT_RESTARTED = "it does not run any more"
+"""In the output of `migrate_command`: the guest was shut down, and starts nowhere."""
 
 STILL_RUNS = 3
 """Exit status of `migrate_command`: the guest did not shut down."""

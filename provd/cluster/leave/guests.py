@@ -4,17 +4,20 @@ HA moves its own services in maintenance mode. This module does the rest: guests
 HA leaves where they are. Guests that cannot migrate live are shut down to move, if the operator allows that.
 """
 
+import math
 import re
-from collections.abc import Sequence
+from collections.abc import Callable, Collection, Sequence
 
 import trio
+from attrs import evolve
 
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.leave import commands
 from provd.cluster.operation_context import OperationContext
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Guest
-from provd.domain.cluster.migration import Migration, Way
+from provd.domain.cluster.migration import Migrations
+from provd.domain.cluster.placement import Placement, Way, plan, plan_return
 from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, SshFailed
 from provd.domain.operations import Guests
 from provd.domain.text.untrusted_json import one_line
@@ -29,6 +32,9 @@ MIGRATION_SECONDS = 2 * 3600.0
 SHUTDOWN_SECONDS = 300.0
 """How long a guest may take to shut down. provd never forces it."""
 
+SETTLE_SECONDS = 120.0
+"""How long HA may take to act on a request, and a new member to activate its storages."""
+
 MOVE_IT = "Move it yourself, with `qm migrate` or `pct migrate` on its node. Then try again."
 STOP_IT = "provd never forces a guest to stop. Run `qm stop` or `pct stop` on its node, then try again."
 
@@ -36,9 +42,10 @@ STOP_IT = "provd never forces a guest to stop. Run `qm stop` or `pct stop` on it
 class GuestMigration:
     def __init__(self, admin: ClusterAdmin) -> None:
         self._admin = admin
+        self._storage_deadline = math.inf
 
     async def move_away(self, context: OperationContext) -> None:
-        """Raises `ClusterFailed` if a guest cannot move. The others then stay on their new nodes."""
+        """Raises `ClusterFailed` as soon as a guest has no place. Those that have moved stay away."""
         departure = context.departure
         if departure is None or departure.guests is Guests.STAY:
             return
@@ -51,26 +58,52 @@ class GuestMigration:
                 )
             )
 
-        while guest := await self._guest_on(context):
+        refusals: dict[tuple[int, str], str] = {}
+        # A move can take hours, so the rest is planned again after each one.
+        while found := await self._read(context, lambda guest: _is_home(context, guest)):
             members = await self._admin.free_members(context.password, avoid=context.node)
+            placements = plan(found, members, refusals=refusals)
+            _require_places(placements, may_restart=may_restart)
+            guest, target = placements[0].guest, placements[0].target
             await remember(guest.vmid, "")
             try:
-                await remember(guest.vmid, await self._move(context, guest, members, may_restart=may_restart))
+                failure = await self._migrate(context, placements[0])
             except ClusterFailed as exc:
                 # After a lost connection, the migration may still be running.
-                if not isinstance(exc.__cause__, SshFailed) and await self._guest_on(context) == guest:
-                    await _forget(context, guest)
+                if not isinstance(exc.__cause__, SshFailed):
+                    await self._forget_if_home(context, guest)
                 raise
+            if not failure:
+                await remember(guest.vmid, target)
+            elif await self._forget_if_home(context, guest):
+                refusals[guest.vmid, target] = failure
+            else:
+                raise _not_migrated(guest, f"{target}: {failure}")
+
+    async def _forget_if_home(self, context: OperationContext, guest: Guest) -> bool:
+        is_home = any(one.vmid == guest.vmid for one in await self._guests_on(context))
+        if is_home:
+            await _forget(context, guest)
+        return is_home
 
     async def obstacle(self, context: OperationContext) -> str | None:
         """Names a guest that has arrived since the checks. Raises `ClusterFailed`."""
-        if context.safeguards.no_guests and (guest := await self._guest_on(context)):
-            return f"guest {named(guest)} is on {context.node} now: move it to another member"
+        if context.safeguards.no_guests and (here := await self._guests_on(context)):
+            return f"guest {named(here[0])} is on {context.node} now: move it to another member"
         return None
 
-    async def _guest_on(self, context: OperationContext) -> Guest | None:
+    async def _guests_on(self, context: OperationContext) -> Sequence[Guest]:
         everything = await self._admin.guests(context.password, avoid=context.node)
-        return next((one for one in everything if one.node.lower() == context.node.lower()), None)
+        return [one for one in everything if _is_home(context, one)]
+
+    async def require_fit_for_ha(self, context: OperationContext) -> None:
+        """Raises `ClusterFailed` if HA would move a service back that the host cannot run."""
+        left = set(await self._admin.displaced_from(context.node, context.password))
+        while left and (found := await self._read_away(context, left)):
+            # If a lock or a rule holds a service back, HA leaves it where it is.
+            free = evolve(found, each=[one for one in found.each if not one.obstacle], services={})
+            _require_places(plan_return(free, context.node, by_ha=left), may_restart=False)
+            left -= {one.guest.vmid for one in found.each}
 
     async def move_back(self, context: OperationContext) -> None:
         """Raises `Incomplete` at the end if a guest could not move back."""
@@ -85,8 +118,7 @@ class GuestMigration:
         failures = []
         for guest in (one for one in everything if one.vmid in moved):
             try:
-                if guest.node.lower() != context.node.lower():
-                    await self._move(context, guest, [context.node], may_restart=moved[guest.vmid])
+                await self._return(context, guest, may_restart=moved[guest.vmid])
                 await _forget(context, guest)
             except (ClusterFailed, DeadlinePassed) as exc:
                 await context.report(Event.GUEST_STAYS, exc.reason.cause, Level.WARNING)
@@ -94,34 +126,65 @@ class GuestMigration:
         if failures:
             raise Incomplete("; ".join(failures))
 
-    async def _move(
-        self, context: OperationContext, guest: Guest, members: Sequence[str], *, may_restart: bool
-    ) -> str:
-        """Migrate it to the first of `members` that accepts it, and return that. Raises `ClusterFailed`."""
-        try:
-            found = await self._admin.migrations(guest.node, [guest])
-        except SshFailed as exc:
-            raise ClusterFailed(f"{named(guest)} could not be migrated: {exc}", advice=[MOVE_IT]) from exc
-        [migration], [outlook] = found.each, found.outlook(members)
-        failure = outlook.reason if outlook.way is Way.STAYS else ""
-        if outlook.way is Way.RESTARTS and not may_restart:
-            failure = f"it must restart to move, which was not allowed, because {outlook.reason}"
-        targets = () if failure else migration.targets(members, found.room)
-        for target in targets:
-            how = f", with a restart: {migration.shutdown}" if migration.shutdown else ""
-            message = f"migrating {named(guest)} from {guest.node} to {target}{how}"
-            await context.report(Event.GUEST_MOVES, message)
-            failure = await self._migrate(context, migration, target)
-            if not failure:
-                return target
-        raise ClusterFailed(f"{named(guest)} cannot move away from {guest.node}: {failure}", advice=[MOVE_IT])
+    async def _return(self, context: OperationContext, guest: Guest, *, may_restart: bool) -> None:
+        found = await self._read_away(context, {guest.vmid})
+        if found is None:
+            return
+        [placement] = plan_return(found, context.node)
+        _require_places([placement], may_restart=may_restart)
+        if guest.vmid in found.services and not await self._maintenance_ends(context):
+            raise _not_migrated(guest, f"{context.node} is still in HA maintenance")
+        if failure := await self._migrate(context, placement):
+            raise _not_migrated(guest, f"{context.node}: {failure}")
 
-    async def _migrate(self, context: OperationContext, migration: Migration, target: str) -> str:
+    async def _maintenance_ends(self, context: OperationContext) -> bool:
+        """HA needs two rounds for that. Until then, it drops requests to migrate to the node."""
+        with trio.move_on_after(SETTLE_SECONDS):
+            while True:
+                if not await self._admin.is_in_maintenance(context.node, context.password):
+                    return True
+                await trio.sleep(POLL_SECONDS)
+        return False
+
+    async def _read_away(self, context: OperationContext, vmids: Collection[int]) -> Migrations | None:
+        """Like `_read`, for guests on other members. The host gets time to activate their storages."""
+        while found := await self._read(context, lambda it: it.vmid in vmids and not _is_home(context, it)):
+            needed = {(context.node, storage) for one in found.each for storage in one.needs.storages}
+            if needed.isdisjoint(found.inactive):
+                break
+            self._storage_deadline = min(self._storage_deadline, trio.current_time() + SETTLE_SECONDS)
+            if trio.current_time() >= self._storage_deadline:
+                break
+            await trio.sleep(POLL_SECONDS)
+        return found
+
+    async def _read(self, context: OperationContext, wanted: Callable[[Guest], bool]) -> Migrations | None:
+        """Ask the first node that has wanted guests, once none of them is migrating. None: there are none."""
+        deadline, reported = trio.current_time() + MIGRATION_SECONDS, None
+        while guests := list(filter(wanted, await self._admin.guests(context.password, avoid=context.node))):
+            node = guests[0].node
+            try:
+                with trio.fail_after(SETTLE_SECONDS):
+                    found = await self._admin.migrations(node, [one for one in guests if one.node == node])
+            except (SshFailed, trio.TooSlowError) as exc:
+                raise _not_migrated(guests[0], str(exc) or f"{node} does not answer") from exc
+            busy = next((named(one.guest) for one in found.each if one.under_way), None)
+            if busy is None or trio.current_time() >= deadline:
+                return found
+            if busy != reported:
+                reported = busy
+                await context.report(Event.GUEST_MOVES, f"waiting for the migration of {busy} to end")
+            await trio.sleep(POLL_SECONDS)
+        return None
+
+    async def _migrate(self, context: OperationContext, placement: Placement) -> str:
         """Returns why it failed. Empty: the guest has moved."""
-        guest = migration.guest
-        command = commands.migrate_command(
-            guest, target, shutdown=SHUTDOWN_SECONDS if migration.shutdown else None
+        guest, target, restarts = placement.guest, placement.target, placement.way is Way.RESTARTS
+        how = f", with a restart: {placement.reason}" if restarts else ""
+        await context.report(
+            Event.GUEST_MOVES, f"migrating {named(guest)} from {guest.node} to {target}{how}"
         )
+        command = commands.migrate_command(guest, target, shutdown=SHUTDOWN_SECONDS if restarts else None)
         try:
             with trio.fail_after(MIGRATION_SECONDS):
                 async with self._admin.open_node(guest.node) as session:
@@ -129,24 +192,51 @@ class GuestMigration:
                 if done.exit_status == commands.STILL_RUNS:
                     late = f"{named(guest)} did not shut down within {duration(SHUTDOWN_SECONDS)}"
                     raise ClusterFailed(late, advice=[STOP_IT])
+                if commands.NOT_RESTARTED in done.stdout:
+                    raise _not_migrated(guest, f"it is stopped now: {errors_in(done.stdout)}")
                 if done.exit_status != 0:
-                    return f"{target}: {errors_in(done.stdout)}"
-                await self._until_moved(context, guest)
-                return ""
+                    return errors_in(done.stdout) or f"exit status {done.exit_status}"
+                return "" if await self._moves(context, guest) else "HA did not move it"
         except SshFailed as exc:
-            raise ClusterFailed(f"{named(guest)} could not be migrated: {exc}", advice=[MOVE_IT]) from exc
+            raise _not_migrated(guest, str(exc)) from exc
         except trio.TooSlowError as exc:
             raise DeadlinePassed(
                 f"{named(guest)} did not move to {target} within two hours", advice=[MOVE_IT]
             ) from exc
 
-    async def _until_moved(self, context: OperationContext, guest: Guest) -> None:
-        """For services of HA, the command returns before the migration."""
-        while True:
-            everything = await self._admin.guests(context.password, avoid=context.node)
-            if (guest.vmid, guest.node) not in {(one.vmid, one.node) for one in everything}:
-                break
-            await trio.sleep(POLL_SECONDS)
+    async def _moves(self, context: OperationContext, guest: Guest) -> bool:
+        """For services of HA, the command only sends a request, which HA can drop."""
+        with trio.move_on_after(SETTLE_SECONDS) as patience:
+            while True:
+                everything = await self._admin.guests(context.password, avoid=context.node)
+                if (guest.vmid, guest.node) not in {(one.vmid, one.node) for one in everything}:
+                    return True
+                for service in await self._admin.services_on(guest.node, context.password):
+                    if service.sid.endswith(f":{guest.vmid}") and service.state in ("migrate", "relocate"):
+                        patience.deadline = trio.current_time() + SETTLE_SECONDS
+                await trio.sleep(POLL_SECONDS)
+        return False
+
+
+def _require_places(placements: Sequence[Placement], *, may_restart: bool) -> None:
+    excuses = {Way.STAYS: ""}
+    if not may_restart:
+        excuses[Way.RESTARTS] = "it must restart to move, which was not allowed, because "
+    problems = [
+        f"{named(one.guest)} cannot move away from {one.guest.node}: {excuses[one.way]}{one.reason}"
+        for one in placements
+        if one.way in excuses
+    ]
+    if problems:
+        raise ClusterFailed("; ".join(problems), advice=[MOVE_IT])
+
+
+def _not_migrated(guest: Guest, why: str) -> ClusterFailed:
+    return ClusterFailed(f"{named(guest)} could not be migrated: {why}", advice=[MOVE_IT])
+
+
+def _is_home(context: OperationContext, guest: Guest) -> bool:
+    return guest.node.lower() == context.node.lower()
 
 
 async def _forget(context: OperationContext, guest: Guest) -> None:

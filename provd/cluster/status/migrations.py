@@ -9,39 +9,57 @@ import re
 from collections import Counter
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from types import MappingProxyType
-from typing import Any
+from typing import Any, TypeVar
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.cluster.api.responses import parse, rows, unexpected
 from provd.cluster.ssh.shell import shell
+from provd.cluster.status.affinity import RuleRow, StatusRow, affinities
+from provd.cluster.status.capacity import OpenNode, read_capacities
+from provd.cluster.status.guest_config import GuestConfig
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.migration import Migration, Migrations
 from provd.domain.text.untrusted_json import one_line
 
-# One line per guest, and one about all storages. pvesh needs a second for each.
-_ASK = """\
+T = TypeVar("T")
+
+# pvesh needs over a second to load the API for each path. This loads it once.
+_GET_ALL = r"""
+use JSON; use PVE::API2; use PVE::RPCEnvironment;
+PVE::RPCEnvironment->setup_default_cli_env();
+for my $path (@ARGV) {
+    my ($class, $method) = PVE::API2->find_handler("GET", $path, my $parameters = {});
+    my $answer = eval { to_json($class->handle($method, $parameters), {ascii => 1}) } // "$@";
+    print "$path ", $answer =~ tr/\n/ /r, "\n";
+}
+"""
+
+# It prints a line for each path and for each guest. The Perl modules are no stable interface, so pvesh takes
+# over if they fail.
+_ASK = r"""
 export LC_ALL=C
-answers="$(mktemp -d)" || exit
-node="$1"
-shift
-{
-    echo storages /cluster/resources --type storage
-    for vmid; do echo "$vmid" "/nodes/$node/qemu/$vmid/migrate"; done
-} | xargs -P 8 -L 1 sh -c '
-    file="$0/$1"
-    shift
-    pvesh get "$@" --output-format json >"$file" 2>"$0/error-$$" || mv "$0/error-$$" "$file"
-' "$answers"
-cd "$answers" && for name in *; do printf '%s %s\\n' "$name" "$(tr '\\n' ' ' <"$name")"; done
-rm -rf "$answers"
-for file in "${PROVD_ROOT:-}/etc/pve/nodes/$node/lxc"/*.conf; do
-    [ ! -e "$file" ] || printf '%s %s\\n' "$(basename "$file" .conf)" "$(tr '\\n' '\\t' <"$file")"
+get_all="$1" node="$2"
+shift 2
+perl -e "$get_all" "$@" || for path; do
+    printf '%s %s\n' "$path" "$(pvesh get "$path" --output-format json 2>&1 | tr '\n' ' ')"
+done
+cd "${PROVD_ROOT:-}/etc/pve/nodes/$node" || exit
+for file in qemu-server/*.conf lxc/*.conf; do
+    [ -e "$file" ] || continue
+    printf '%s ' "${file#*/}"
+    while read -r line || [ -n "$line" ]; do
+        case "$line" in "#"* | sshkeys:* | cipassword:*) ;; *) printf '%s\t' "$line" ;; esac
+    done <"$file"
+    echo
 done
 """
 
-_SIZE = re.compile(r"size=(\d+)([KMGT]?)")
-_UNITS = {"": 0, "K": 10, "M": 20, "G": 30, "T": 40}
+_RESOURCES, _STORAGES, _HA_STATUS = "/cluster/resources", "/storage", "/cluster/ha/status/current"
+_HA_RULES = ("/cluster/ha/rules", "/cluster/ha/groups")
+"""A release may have only one of them."""
+
+_OWNER = re.compile(r":(?:(\d+)/|(?:vm|base|subvol|basevol)-(\d+)-)")
 _ONLY_LIVE = frozenset({"amd-sev", "intel-tdx", "virtiofs", "clipboard=vnc"})
 """Local resources that only matter while a virtual machine runs."""
 
@@ -49,16 +67,36 @@ _KEEPS_SNAPSHOTS = frozenset({"zfspool", "btrfs"})
 
 
 @frozen(kw_only=True)
-class StorageRow:
+class ResourceRow:
     """A row of `/cluster/resources`."""
 
-    storage: str
-    node: str
+    type: str
+    node: str = ""
+    status: str = ""
+    vmid: int = 0
+    mem: int = 0
+    memhost: int = 0
+    """The memory of a virtual machine as its node sees it, since Proxmox VE 9."""
+    storage: str = ""
     plugintype: str = ""
     shared: bool = False
     maxdisk: int = 0
     """In bytes, like the next one. 0: the storage is not available."""
     disk: int = 0
+
+
+@frozen(kw_only=True)
+class PathRow:
+    """A row of `/storage`."""
+
+    storage: str
+    path: str = ""
+    content_dirs: str = ""
+
+    @property
+    def snippets(self) -> str:
+        own = re.search(r"snippets=/?([^,]+)", self.content_dirs)
+        return f"{self.path}/{own[1] if own else 'snippets'}"
 
 
 @frozen(kw_only=True)
@@ -82,35 +120,97 @@ class Preconditions:
     local_disks: tuple[DiskRow, ...]
 
 
+class Answers:
+    """The output of `migrations_command`."""
+
+    def __init__(self, output: str, asked: str) -> None:
+        self._lines = dict(line.partition(" ")[::2] for line in output.split("\n"))
+        self.asked = asked
+
+    def text(self, name: str) -> str:
+        return self._lines.get(name, "").strip(" ")
+
+    def table(self, shape: type[T], path: str) -> list[T]:
+        """Raises `ClusterFailed`."""
+        try:
+            found = rows(json.loads(self.text(path), object_hook=_with_underscores), self.asked + path)
+        except ValueError as exc:
+            raise unexpected(self.asked, f"no JSON for {path}: {one_line(self.text(path))}") from exc
+        return [parse(shape, row, self.asked + path) for row in found]
+
+
+def _with_underscores(row: Mapping[str, object]) -> Mapping[str, object]:
+    return {key.replace("-", "_"): value for key, value in row.items() if value is not None}
+
+
+async def read_migrations(open_node: OpenNode, node: str, guests: Sequence[Guest]) -> Migrations:
+    """All that is needed to place these guests of `node`. Raises `ClusterFailed` and `SshFailed`."""
+    async with open_node(node) as session:
+        answers = Answers((await session.run(migrations_command(node, guests))).stdout, node)
+    found = parse_migrations(answers, guests)
+    folders = {row.storage: row.snippets for row in answers.table(PathRow, _STORAGES)}
+    snippets = {}
+    for name in (name for one in found.each for name in one.needs.snippets):
+        storage, _, file = name.partition(":snippets/")
+        if storage in folders:
+            snippets[name] = f"{folders[storage]}/{file}"
+    resources = answers.table(ResourceRow, _RESOURCES)
+    nodes = [row.node for row in resources if row.type == "node" and row.status != "offline"]
+    return evolve(found, capacities=await read_capacities(open_node, nodes, snippets))
+
+
 def migrations_command(node: str, guests: Sequence[Guest]) -> str:
     """The command that asks `node` how its guests can move."""
-    return shell(_ASK, node, *(str(guest.vmid) for guest in guests if guest.kind == "qemu"))
+    machines = (_preconditions_path(guest) for guest in guests if guest.kind == "qemu")
+    return shell(_ASK, _GET_ALL, node, _RESOURCES, _STORAGES, _HA_STATUS, *_HA_RULES, *machines)
 
 
-def parse_migrations(output: str, guests: Sequence[Guest], asked: str) -> Migrations:
+def _preconditions_path(guest: Guest) -> str:
+    return f"/nodes/{guest.node}/qemu/{guest.vmid}/migrate"
+
+
+def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
     """Raises `ClusterFailed`."""
-    answers = dict(line.partition(" ")[::2] for line in output.split("\n"))
+    resources = answers.table(ResourceRow, _RESOURCES)
+    storages = [row for row in resources if row.type == "storage"]
+    used = {row.vmid: max(row.mem, row.memhost) for row in resources}
+    offered = [path for path in _HA_RULES if answers.text(path).startswith("[")]
+    rules = [rule for path in offered or _HA_RULES for rule in answers.table(RuleRow, path)]
     try:
-        found = [
-            parse(StorageRow, row, asked) for row in rows(json.loads(answers.get("storages", "")), asked)
-        ]
-        each = []
-        for guest in guests:
-            answer = answers.get(str(guest.vmid), "").strip(" ")
-            if guest.kind == "lxc":
-                each.append(_container(guest, answer, found))
-            elif answer.startswith("{"):
-                each.append(_machine(guest, json.loads(answer), found, asked))
-            else:  # for example, it is locked by a backup
-                each.append(Migration(guest=guest, nodes=frozenset(), obstacle=answer or "it is gone"))
+        return Migrations(
+            each=[_migration(guest, answers, storages, used.get(guest.vmid, 0)) for guest in guests],
+            room={(row.node, row.storage): max(row.maxdisk - row.disk, 0) for row in storages},
+            inactive=frozenset((row.node, row.storage) for row in storages if row.status != "available"),
+            services=affinities(answers.table(StatusRow, _HA_STATUS), rules),
+        )
     except ValueError as exc:
-        raise unexpected(asked, f"no JSON about its guests: {one_line(output)[:200]}") from exc
-    return Migrations(each=each, room={(row.node, row.storage): row.maxdisk - row.disk for row in found})
+        raise unexpected(answers.asked, f"unreadable data about its guests: {exc}") from exc
 
 
-def _machine(guest: Guest, data: Any, storages: Sequence[StorageRow], asked: str) -> Migration:
+def _migration(guest: Guest, answers: Answers, storages: Sequence[ResourceRow], used: int) -> Migration:
+    config = GuestConfig.parse(answers.text(f"{guest.vmid}.conf"))
+    answer, nowhere = answers.text(_preconditions_path(guest)), Migration(guest=guest, nodes=frozenset())
+    if not config.settings:
+        return evolve(nowhere, obstacle="it is gone", under_way=True)
+    if lock := config.settings.get("lock"):
+        return evolve(nowhere, obstacle=f"it is locked ({lock})", under_way=lock == "migrate")
+    if guest.kind == "lxc":
+        found = _container(guest, config, storages)
+    elif answer.startswith("{"):
+        found = _machine(guest, json.loads(answer), storages, answers.asked)
+    else:
+        return evolve(nowhere, obstacle=one_line(answer) or "it is gone")
+    return evolve(found, needs=config.needs((used or config.memory) if found.runs else 0))
+
+
+def _machine(guest: Guest, data: Any, storages: Sequence[ResourceRow], asked: str) -> Migration:
     """How a virtual machine can move, from its preconditions."""
     said = parse(Preconditions, data, asked)
+    if not said.running or guest.status == "stopped":  # The status in the list is some seconds old.
+        guest = evolve(guest, status="running" if said.running else "stopped")
+    # The plan applies the HA rules itself, to the places that the other services will have.
+    refused = data.get("not_allowed_nodes") or {}
+    only_by_ha = [node for node, why in refused.items() if set(why) == {"blocking-ha-resources"}]
     mapped = data.get("mapped-resource-info") or {name: {} for name in data.get("mapped-resources") or ()}
     devices = [name for name in said.local_resources if name not in mapped]
     fixed = [name for name in devices if name not in _ONLY_LIVE]
@@ -127,39 +227,33 @@ def _machine(guest: Guest, data: Any, storages: Sequence[StorageRow], asked: str
     snapshots = {disk.volid for disk in said.local_disks if disk.referenced_in_snapshot}
     return Migration(
         guest=guest,
-        nodes=frozenset(said.allowed_nodes),
+        nodes=frozenset([*said.allowed_nodes, *only_by_ha]),
         copied=_by_storage(volumes),
         shutdown=", ".join(reasons) if said.running else "",
-        obstacle="; ".join([*obstacles, *_fixed_volumes(volumes, snapshots, storages)]),
+        obstacle="; ".join([*obstacles, *_fixed_volumes(guest, volumes, snapshots, storages)]),
     )
 
 
-def _container(guest: Guest, configuration: str, storages: Sequence[StorageRow]) -> Migration:
-    """How a container can move, from its configuration, which ends with a section for each snapshot."""
-    current, *sections = configuration.split("\t[")
+def _container(guest: Guest, config: GuestConfig, storages: Sequence[ResourceRow]) -> Migration:
+    """How a container can move, from its configuration."""
     volumes, obstacles = {}, []
     nodes = {row.node for row in storages}
-    for line in current.split("\t"):
-        key, _, value = line.partition(": ")
-        volume, _, options = value.partition(",")
-        if re.fullmatch(r"rootfs|(?:mp|unused)\d+", key) is None:
-            continue
-        if volume.startswith("/"):
-            if "shared=1" not in options.split(","):
-                obstacles.append(f"it uses {volume} of {guest.node}: remove {key}, or mark it as shared")
-            continue
-        rows_of_it = [row for row in storages if row.storage == volume.partition(":")[0]]
-        nodes &= {row.node for row in rows_of_it}
-        if not any(row.shared for row in rows_of_it):
-            size = _SIZE.search(options)
-            volumes[volume] = int(size[1]) << _UNITS[size[2]] if size is not None else 0
-    snapshots = volumes.keys() if any(not name.startswith("pve:") for name in sections) else ()
+    for volume in config.volumes():
+        if volume.storage:
+            rows_of_it = [row for row in storages if row.storage == volume.storage]
+            nodes &= {row.node for row in rows_of_it}
+            if not any(row.shared for row in rows_of_it):
+                volumes[volume.name] = volume.size
+        elif not volume.shared:
+            advice = f"remove {volume.key}, or mark it as shared"
+            obstacles.append(f"it uses {volume.name} of {guest.node}: {advice}")
+    snapshots = volumes.keys() if config.has_snapshots else ()
     return Migration(
         guest=guest,
         nodes=frozenset(nodes),
         copied=_by_storage(volumes),
-        shutdown="it is a container" if guest.status == "running" else "",
-        obstacle="; ".join([*obstacles, *_fixed_volumes(volumes, snapshots, storages)]),
+        shutdown="it is a container" if guest.status != "stopped" else "",
+        obstacle="; ".join([*obstacles, *_fixed_volumes(guest, volumes, snapshots, storages)]),
     )
 
 
@@ -171,13 +265,18 @@ def _by_storage(volumes: Mapping[str, int]) -> Mapping[str, int]:
 
 
 def _fixed_volumes(
-    volumes: Iterable[str], snapshots: Collection[str], storages: Sequence[StorageRow]
+    guest: Guest, volumes: Iterable[str], snapshots: Collection[str], storages: Sequence[ResourceRow]
 ) -> Iterator[str]:
     """Why local volumes cannot be copied."""
     copies_snapshots = {row.storage for row in storages if row.plugintype in _KEEPS_SNAPSHOTS}
     for volume in volumes:
-        if re.search(r":(?:\d+/)?base-\d+-[^/]+/", volume):
+        if volume.startswith("/"):
+            yield f"it uses the disk {volume} of {guest.node}: detach it, or mark it as shared"
+            continue
+        if re.search(r":(?:\d+/)?base(?:vol)?-\d+-[^/]+/", volume):
             yield f"{volume} is a linked clone: move it yourself"
+        elif (named := _OWNER.search(volume)) and (owner := int(named[1] or named[2])) != guest.vmid:
+            yield f"{volume} belongs to guest {owner}: detach it, or move it to a shared storage"
         stays = volume.partition(":")[0] not in copies_snapshots and not volume.endswith(".qcow2")
         if stays and volume in snapshots:
             yield f"{volume} has snapshots: delete them"

@@ -1,16 +1,87 @@
-"""How the guests of a node can move to other members: while they run, with a restart, or not at all."""
+"""What guests need from a node, and what the members offer. `placement.py` decides with it."""
 
-from collections import Counter
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
-from enum import StrEnum
+import re
+from collections.abc import Iterator, Mapping, Sequence
 
 from attrs import field, frozen
 
 from provd.domain.cluster.cluster import Guest
-from provd.domain.text import wording
 
 Room = Mapping[tuple[str, str], int]
 """Free bytes by node and storage."""
+
+_FLAG_OF_TYPE = {"x86-64-v2": "sse4_2", "x86-64-v2-AES": "aes", "x86-64-v3": "avx2", "x86-64-v4": "avx512f"}
+_PORTABLE_TYPE = re.compile(r"|(?:kvm|qemu)(?:32|64)|x86-64-.*")
+_HOST_TYPE = re.compile(r"host|max|custom-.*")
+"""These pass the node's processor on. A custom type can be based on `host`."""
+
+
+@frozen(kw_only=True)
+class Processor:
+    vendor: str = ""
+    model: str = ""
+    """The same for all processors of one design. Empty: unknown."""
+    flags: frozenset[str] = field(default=frozenset(), eq=False)
+    """They also depend on the kernel, which a rebuild changes."""
+
+
+@frozen(kw_only=True)
+class Capacity:
+    """What a member offers to guests now."""
+
+    memory: int = 0
+    """Free bytes."""
+    processor: Processor = Processor()
+    interfaces: frozenset[str] = frozenset()
+    """Including bridges and VNets."""
+    snippets: frozenset[str] = frozenset()
+    """Of those that the guests use."""
+
+
+@frozen(kw_only=True)
+class Needs:
+    """What a guest needs to run."""
+
+    memory: int = 0
+    """Bytes that it uses now."""
+    cpu_type: str = ""
+    bridges: frozenset[str] = frozenset()
+    storages: frozenset[str] = frozenset()
+    hook_script: str = ""
+    snippets: frozenset[str] = frozenset()
+    """The hook script and files for cloud-init. A live migration uses only the former."""
+
+    def missing(self, source: Processor, target: Capacity, *, live: bool) -> Iterator[str]:
+        yield from (f"the bridge {name}" for name in sorted(self.bridges - target.interfaces))
+        for name in sorted(self.snippets - target.snippets):
+            if not live or name == self.hook_script:
+                yield f"the snippet {name}"
+        if not self._runs_on(source, target.processor):
+            yield f"a processor for the CPU type {self.cpu_type}"
+
+    def _runs_on(self, source: Processor, target: Processor) -> bool:
+        if flag := _FLAG_OF_TYPE.get(self.cpu_type):
+            return flag in target.flags or flag not in source.flags
+        if _PORTABLE_TYPE.fullmatch(self.cpu_type) or _HOST_TYPE.fullmatch(self.cpu_type):
+            return True
+        return source.vendor == target.vendor
+
+    def changes_processor(self, source: Processor, target: Processor) -> bool:
+        """Whether the guest may see another processor, which can crash it while it runs."""
+        return bool(_HOST_TYPE.fullmatch(self.cpu_type)) and (source != target or not source.model)
+
+
+@frozen(kw_only=True)
+class Affinity:
+    """What the HA rules and groups say about one service."""
+
+    node: str = ""
+    """Where it is."""
+    priorities: Mapping[str, int] = field(factory=dict)
+    strict: bool = False
+    """It may only run on nodes with a priority."""
+    together: frozenset[int] = frozenset()
+    apart: frozenset[int] = frozenset()
 
 
 @frozen(kw_only=True)
@@ -20,44 +91,20 @@ class Migration:
     guest: Guest
     nodes: frozenset[str]
     """Those that have its storages and its mapped devices. They can be offline."""
+    needs: Needs = Needs()
     copied: Mapping[str, int] = field(factory=dict)
     """Bytes on local storages, by storage."""
     shutdown: str = ""
     """Why it cannot move while it runs. Empty: it can, or it does not run."""
     obstacle: str = ""
     """Why it cannot move at all, and what to do."""
+    under_way: bool = False
+    """It is migrating, or has just left."""
 
-    def targets(self, members: Iterable[str], room: Room) -> Sequence[str]:
-        """The `members` that can take it."""
-        return [
-            name
-            for name in members
-            if name in self.nodes
-            and all(room.get((name, storage), 0) >= size for storage, size in self.copied.items())
-        ]
-
-    def why_no_target(self, members: Collection[str]) -> str:
-        if not members:
-            return "no other member is online"
-        if self.nodes.isdisjoint(members):
-            return "no other member has its storages and devices"
-        sizes = ", ".join(f"{wording.size(size)} in {storage}" for storage, size in self.copied.items())
-        return f"no other member has enough free space: {sizes}"
-
-
-class Way(StrEnum):
-    MOVES = "moves"
-    RESTARTS = "restarts to move"
-    STAYS = "cannot move"
-
-
-@frozen
-class Outlook:
-    """What happens to one guest."""
-
-    guest: Guest
-    way: Way
-    reason: str = ""
+    @property
+    def runs(self) -> bool:
+        """A paused guest does."""
+        return self.guest.status != "stopped"
 
 
 @frozen(kw_only=True)
@@ -66,26 +113,12 @@ class Migrations:
 
     each: Sequence[Migration]
     room: Room
-
-    def outlook(self, members: Sequence[str], by_ha: Collection[int] = ()) -> Iterator[Outlook]:
-        """If all of them move to `members`. HA moves the guests with the numbers `by_ha`: it restarts
-        containers, and migrates virtual machines only live."""
-        room = Counter(self.room)  # 0 for unknown storages
-        for one in self.each:
-            guest, targets = one.guest, one.targets(members, room)
-            if one.obstacle or not targets:
-                yield Outlook(guest, Way.STAYS, one.obstacle or one.why_no_target(members))
-                continue
-            roomiest = max(targets, key=lambda name: min([room[name, key] for key in one.copied], default=0))
-            for storage, size in one.copied.items():
-                room[roomiest, storage] -= size
-            if one.shutdown and guest.vmid not in by_ha:
-                yield Outlook(guest, Way.RESTARTS, one.shutdown)
-            elif one.shutdown and guest.kind == "qemu":
-                reason = f"HA only migrates it live, but {one.shutdown}: stop its HA service first"
-                yield Outlook(guest, Way.STAYS, reason)
-            else:
-                yield Outlook(guest, Way.MOVES)
+    inactive: frozenset[tuple[str, str]] = frozenset()
+    """Nodes, each with a storage that is configured there but does not work."""
+    capacities: Mapping[str, Capacity | str] = field(factory=dict)
+    """By node. A text says why it is unknown."""
+    services: Mapping[int, Affinity] = field(factory=dict)
+    """All guests of the cluster that HA manages."""
 
 
 NO_GUESTS = Migrations(each=(), room={})

@@ -41,6 +41,16 @@ async def _end_maintenance(context: Context) -> None:
     await context.report(Event.MAINTENANCE_ENDED, f"HA maintenance of {node} has ended")
 
 
+async def _end_maintenance_if_fit(context: Context) -> None:
+    try:
+        await GuestMigration(context.services.admin).require_fit_for_ha(context)
+    except ClusterFailed as exc:
+        message = f"{context.node} stays in HA maintenance: {exc.reason.cause}"
+        await context.report(Event.MAINTENANCE_REMAINS, message, Level.WARNING)
+        raise Incomplete(message) from exc
+    await _end_maintenance(context)
+
+
 async def _undo_maintenance(context: Context) -> None:
     """HA accepts no command for a node that has left."""
     if context.owes(END_MAINTENANCE.name) and await context.services.leave.is_listed(context):
@@ -83,7 +93,7 @@ MOVE_GUESTS = Step(
 END_MAINTENANCE = Step(
     name="end_maintenance",
     title="End HA maintenance",
-    do=_end_maintenance,
+    do=_end_maintenance_if_fit,
     when=lambda it: it.joins and (_drains(it) or "end_maintenance" in it.owed),
 )
 RETURN_GUESTS = Step(

@@ -4,7 +4,7 @@ from collections.abc import Collection, Sequence
 
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest, Survey
-from provd.domain.cluster.migration import Way
+from provd.domain.cluster.placement import Way, plan
 from provd.preflight.facts import Facts, listed
 
 
@@ -46,8 +46,9 @@ def guests(facts: Facts) -> Check | None:
             facts.migrations,
             f"Make sure that provd can log in to {facts.name} over SSH, then check again.",
         )
-    outlook = list(facts.migrations.outlook(members, _moved_by_ha(survey)))
-    evidence = listed([f"{_described(one.guest)} {one.way}" for one in outlook], 20)
+    outlook = plan(facts.migrations, members, by_ha=_moved_by_ha(survey))
+    places = [f"{_described(one.guest)} {one.way}{one.target and ' to '}{one.target}" for one in outlook]
+    evidence = listed(places, 20)
 
     def those(way: Way) -> str:
         found = [one for one in outlook if one.way is way]
@@ -71,6 +72,9 @@ def guests(facts: Facts) -> Check | None:
         )
     sentence = f"provd first migrates {_count(len(here), 'guest')} to other members, and back afterwards."
     also = f" These restart each time: {restart}." if restart else ""
+    for one in outlook:
+        if one.missing:
+            also += f" {_described(one.guest)} cannot start while on {one.target}, which lacks {one.missing}."
     return warning("guests", sentence + also, evidence)
 
 

@@ -5,13 +5,14 @@ from typing import Any
 
 import pytest
 
-from provd.cluster.status.migrations import parse_migrations
+from provd.cluster.status.capacity import RESERVE, parse_capacity
+from provd.cluster.status.migrations import Answers, parse_migrations
 from provd.domain.cluster.cluster import Guest
-from provd.domain.cluster.migration import Migration
+from provd.domain.cluster.migration import Affinity, Migration, Needs
 from provd.domain.errors import ClusterFailed
 
 GB = 1 << 30
-SPACE = {"maxdisk": 100 * GB, "disk": 60 * GB}
+SPACE = {"type": "storage", "status": "available", "maxdisk": 100 * GB, "disk": 60 * GB}
 STORAGES = [
     {"storage": name, "node": node, "plugintype": kind, "shared": shared, **SPACE}
     for name, kind, shared in (("lvm", "lvmthin", 0), ("tank", "zfspool", 0), ("nas", "nfs", 1))
@@ -30,10 +31,21 @@ def disk(volid: str, **more: Any) -> dict[str, Any]:
     return {"volid": volid, "cdrom": 0, "is_cloudinit": 0, "is_vmstate": 0, "size": 8 * GB, **more}
 
 
-def migration(answer: str, kind: str = "qemu") -> Migration:
+def parsed(answer="", config="memory: 512", kind="qemu", *, resources=(), status=(), rules=(), groups=None):
     guest = Guest(vmid=101, kind=kind, node="pve3", name="db", status="running")
-    output = f"101 {answer}\nstorages {json.dumps(STORAGES)} \n"
-    [found] = parse_migrations(output, [guest], "pve3").each
+    output = f"""
+/cluster/resources {json.dumps([*STORAGES, *resources])}
+/cluster/ha/status/current {json.dumps(status)}
+/cluster/ha/rules {json.dumps(rules)}
+/cluster/ha/groups {json.dumps(groups)}
+/nodes/pve3/qemu/101/migrate {answer}
+101.conf {config}
+"""
+    return parse_migrations(Answers(output, "pve3"), [guest])
+
+
+def migration(answer: str, kind: str = "qemu") -> Migration:
+    [found] = (parsed(answer) if kind == "qemu" else parsed("", answer, kind)).each
     return found
 
 
@@ -68,6 +80,8 @@ def migration(answer: str, kind: str = "qemu") -> Migration:
             "lvm:vm-101-disk-0 has snapshots: delete them",
         ),
         (machine(local_disks=[disk("lvm:base-100-disk-0/vm-101-disk-0")]), "", "linked clone"),
+        (machine(local_disks=[disk("/dev/disk/by-id/usb-WD-0:0")]), "", "it uses the disk /dev/disk/by-id"),
+        (machine(local_disks=[disk("local:9999/data.raw")]), "", "belongs to guest 9999"),
         ("VM is locked (backup)", "", "VM is locked (backup)"),
         ("", "", "it is gone"),
     ],
@@ -85,6 +99,8 @@ def test_virtual_machines(answer: str, shutdown: str, obstacle: str) -> None:
         (["rootfs: nas:101/vm-101-disk-0.raw,size=8G"], {"pve1", "pve2", "pve3"}, ""),
         (["rootfs: tank:subvol-101-disk-0,size=8G"], {"pve1", "pve3"}, ""),
         (["mp0: /mnt/media,mp=/media,shared=1"], {"pve1", "pve2", "pve3"}, ""),
+        (["mp0: lvm:vm-206-disk-1,mp=/data"], {"pve1", "pve2", "pve3"}, "belongs to guest 206"),
+        (["mp0: nas:206/vm-206-disk-1.raw,mp=/data"], {"pve1", "pve2", "pve3"}, ""),
         (["mp0: /mnt/media,mp=/media"], {"pve1", "pve2", "pve3"}, "it uses /mnt/media of pve3: remove mp0"),
         (
             ["rootfs: lvm:vm-101-disk-0,size=8G", "", "[before]"],
@@ -104,16 +120,57 @@ def test_containers(lines: list[str], nodes: set[str], obstacle: str) -> None:
     assert bool(obstacle) == bool(found.obstacle)
 
 
-def test_room_for_local_disks() -> None:
-    """Only nodes with enough free space can take a guest."""
-    guest = Guest(vmid=101, kind="lxc", node="pve3", name="", status="stopped")
-    lines = "rootfs: lvm:vm-101-disk-0,size=30G\tmp0: lvm:vm-101-disk-1,mp=/x,size=512M\t"
-    found = parse_migrations(f"storages {json.dumps(STORAGES)}\n101 {lines}\n", [guest], "pve3")
-    assert found.each[0].copied == {"lvm": 30 * GB + (512 << 20)}
-    assert found.each[0].targets(["pve2", "pve1"], found.room) == ["pve2", "pve1"]
-    assert found.each[0].targets(["pve1"], {("pve1", "lvm"): 30 * GB}) == []
+def test_adds_up_local_volumes():
+    lines = "rootfs: lvm:vm-101-disk-0,size=1.5G\tmp0: mp=/x,volume=lvm:vm-101-disk-1,size=512M\t"
+    assert migration(lines, "lxc").copied == {"lvm": 2 * GB}
+
+
+def test_reads_what_a_guest_needs():
+    config = (
+        "cpu: cputype=host,flags=+aes\tmemory: current=4096\tnet0: virtio=BC:24:11:00:00:02,bridge=vnet1\t"
+        "ide2: none,media=cdrom\tscsi0: nas:101/a.raw\thookscript: local:snippets/a.sh\t"
+        "cicustom: user=nas:snippets/b.yaml\t\t[old]\tnet1: virtio,bridge=gone\t"
+    )
+    assert parsed(machine(), config).each[0].needs == Needs(
+        memory=4 * GB,
+        cpu_type="host",
+        bridges={"vnet1"},
+        storages={"nas"},
+        hook_script="local:snippets/a.sh",
+        snippets={"local:snippets/a.sh", "nas:snippets/b.yaml"},
+    )
+    measured = [{"type": "qemu", "vmid": 101, "mem": GB, "memhost": 2 * GB}]
+    assert parsed(machine(), config, resources=measured).each[0].needs.memory == 2 * GB
+    assert parsed(machine(running=0), config).each[0].needs.memory == 0
+
+
+@pytest.mark.parametrize(("lock", "under_way"), [("backup", False), ("migrate", True)])
+def test_a_locked_container_stays(lock, under_way):
+    found = migration(f"lock: {lock}", "lxc")
+    assert (found.obstacle, found.under_way) == (f"it is locked ({lock})", under_way)
+
+
+def test_reads_ha_groups_and_rules():
+    status = [{"node": "pve1"}, {"sid": "vm:101", "node": "pve3", "group": "fast"}]
+    groups = [{"group": "fast", "nodes": "pve1:2,pve3", "restricted": 1}]
+    rules = [
+        {"resources": "vm:101,ct:102", "affinity": "negative"},
+        {"resources": "vm:101", "nodes": "pve3", "disable": 1},
+    ]
+    assert parsed(status=status, rules=rules).services == {101: Affinity(node="pve3", apart={102})}
+    assert parsed(status=status, rules=None, groups=groups).services == {
+        101: Affinity(node="pve3", priorities={"pve1": 2, "pve3": 0}, strict=True)
+    }
+    with pytest.raises(ClusterFailed, match="/cluster/ha/rules"):
+        parsed(rules=None)
+
+
+def test_the_zfs_cache_counts_as_free_memory():
+    output = f"Mem:  9 8 7 6 5 {GB}\narc c_min: {GB}\narc size: {8 * GB}\n"
+    assert parse_capacity(output, {}).memory == 8 * GB - RESERVE
+    assert parse_capacity("interfaces: lo\n", {}) == "it did not report its memory"
 
 
 def test_a_strange_answer() -> None:
     with pytest.raises(ClusterFailed, match="pve3"):
-        parse_migrations("sh: pvesh: not found", [], "pve3")
+        parse_migrations(Answers("sh: pvesh: not found", "pve3"), [])

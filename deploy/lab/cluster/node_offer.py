@@ -1,0 +1,40 @@
+"""What a simulated node has for its guests: memory, bridges and snippets."""
+
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+from deploy.lab.cluster.state import ClusterState, Guest
+
+
+def memory(state: ClusterState, node: str) -> tuple[int, int]:
+    """All bytes, and those that its guests use."""
+    file = _file(state, node, "/proc/meminfo")
+    total = int(file.read_text().split()[1]) << 10 if file else 32 << 30
+    return total, sum(_memory_of(one) for one in state.guests if one.node == node and one.status != "stopped")
+
+
+def path_of(storage: str) -> str:
+    return "/var/lib/vz" if storage == "local" else f"/mnt/pve/{storage}"
+
+
+def start_problems(state: ClusterState, guest: Guest, node: str) -> Iterator[str]:
+    """A live migration also starts the guest on its target."""
+    storage, _, script = guest.config.get("hookscript", "").partition(":")
+    if script and not _file(state, node, f"{path_of(storage)}/{script}"):
+        yield f"hookscript error for {guest.vmid} on pre-start: script '{storage}:{script}' does not exist"
+    for bridge in re.findall(r"bridge=([^,]+)", ",".join(guest.config.values())):
+        if not _file(state, node, f"/sys/class/net/{bridge}"):
+            yield f"bridge '{bridge}' does not exist"
+    total, used = memory(state, node)
+    if used + _memory_of(guest) > total:
+        yield "cannot set up guest memory 'pc.ram': Cannot allocate memory"
+
+
+def _memory_of(guest: Guest) -> int:
+    return int(guest.config.get("memory", 2048)) << 20
+
+
+def _file(state: ClusterState, node: str, path: str) -> Path | None:
+    root = state.nodes[node].root
+    return Path(root + path) if root and Path(root + path).exists() else None

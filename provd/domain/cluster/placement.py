@@ -1,0 +1,179 @@
+"""Decides which member takes each guest of a node. The checks, the move and the return all use this plan."""
+
+from collections import Counter
+from collections.abc import Collection, Mapping, Sequence
+from enum import StrEnum
+from types import MappingProxyType
+
+from attrs import frozen
+
+from provd.domain.cluster.cluster import Guest
+from provd.domain.cluster.migration import Affinity, Capacity, Migration, Migrations, Processor
+from provd.domain.text import wording
+
+Refusals = Mapping[tuple[int, str], str]
+"""The errors of failed migrations, by guest and target."""
+
+
+class Way(StrEnum):
+    MOVES = "moves"
+    RESTARTS = "restarts to move"
+    STAYS = "cannot move"
+
+
+@frozen
+class Placement:
+    """What happens to one guest."""
+
+    guest: Guest
+    way: Way
+    reason: str = ""
+    """Why it restarts or stays."""
+    target: str = ""
+    missing: str = ""
+    """What it would need to start on `target`, but does not need to move there."""
+
+
+def plan(
+    found: Migrations,
+    members: Sequence[str],
+    *,
+    by_ha: Collection[int] = (),
+    refusals: Refusals = MappingProxyType({}),
+) -> Sequence[Placement]:
+    """Place all guests on `members`, in the order of their moves.
+
+    HA moves the guests `by_ha` first. It restarts containers, and migrates virtual machines only live.
+    The others are spread, or packed tightly if more of them fit that way.
+    """
+    plans = (_Planner(found, sorted(members), by_ha, refusals, tight).run() for tight in (False, True))
+    return min(plans, key=lambda it: [sum(one.way is way for one in it) for way in (Way.STAYS, Way.RESTARTS)])
+
+
+def plan_return(found: Migrations, node: str, *, by_ha: Collection[int] = ()) -> Sequence[Placement]:
+    """Guests return only if they can also start on `node`."""
+    return [
+        Placement(one.guest, Way.STAYS, f"{node} lacks {one.missing}") if one.missing else one
+        for one in plan(found, [node], by_ha=by_ha)
+    ]
+
+
+class _Planner:
+    def __init__(
+        self,
+        found: Migrations,
+        members: Sequence[str],
+        by_ha: Collection[int],
+        refusals: Refusals,
+        tight: bool,
+    ) -> None:
+        self._found = found
+        self._members = members
+        self._by_ha = by_ha
+        self._refusals = refusals
+        self._tight = tight
+        self._known = {name: it for name, it in found.capacities.items() if isinstance(it, Capacity)}
+        self._memory = Counter({name: it.memory for name, it in self._known.items()})
+        self._room = Counter(found.room)
+        self._service_nodes = {vmid: service.node for vmid, service in found.services.items()}
+
+    def run(self) -> list[Placement]:
+        return [self._place(one) for one in sorted(self._found.each, key=self._turn)]
+
+    def _turn(self, one: Migration) -> tuple[int, ...]:
+        """After those of HA come the guests with the least choice, the largest first."""
+        if one.guest.vmid in self._by_ha:
+            return 0, one.guest.kind == "qemu", one.guest.vmid
+        ways = Counter(self._option(one, name).way for name in self._members)
+        choice = ways[Way.MOVES] or ways[Way.RESTARTS]
+        return 1, choice, -one.needs.memory, -sum(one.copied.values()), one.guest.vmid
+
+    def _place(self, one: Migration) -> Placement:
+        guest, allowed = one.guest, self._allowed(one.guest.vmid)
+        if one.obstacle or not self._members:
+            return Placement(guest, Way.STAYS, one.obstacle or "no other member is online")
+        if not allowed:
+            return Placement(guest, Way.STAYS, f"its HA rules exclude {', '.join(self._members)}")
+        options = [self._option(one, name) for name in allowed]
+        if guest.vmid in self._by_ha:
+            # HA looks only at its rules, and by default at the number of services on each node.
+            unfit = [it for it in options if it.way is Way.STAYS]
+            if unfit and unfit != options:
+                advice = "exclude that member with an HA rule"
+                return Placement(guest, Way.STAYS, f"HA chooses its target, and {_reasons(unfit)}: {advice}")
+            load = Counter(self._service_nodes.values())
+            options = unfit or [min(options, key=lambda it: load[it.target])]
+        options = [self._if_it_fits(one, it) for it in options]
+        possible = [it for it in options if it.way is not Way.STAYS]
+        if not possible:
+            return Placement(guest, Way.STAYS, _reasons(options))
+        best = min(possible, key=lambda it: self._rank(one, it))
+        self._memory[best.target] -= one.needs.memory
+        self._room.subtract({(best.target, storage): size for storage, size in one.copied.items()})
+        if guest.vmid in self._service_nodes:
+            self._service_nodes[guest.vmid] = best.target
+        return best
+
+    def _allowed(self, vmid: int) -> Sequence[str]:
+        """Follows `select_service_node` of pve-ha-manager 5.2."""
+        rules = self._found.services.get(vmid, Affinity())
+        names = [name for name in self._members if name in rules.priorities or not rules.strict]
+        if vmid in self._by_ha:
+            highest = max((rules.priorities.get(name, -1) for name in names), default=-1)
+            names = [name for name in names if rules.priorities.get(name, -1) == highest]
+        taken = {self._service_nodes.get(other) for other in rules.apart}
+        wanted = {self._service_nodes.get(other) for other in rules.together}.intersection(self._members)
+        return [name for name in names if name not in taken and (name in wanted or not wanted)]
+
+    def _option(self, one: Migration, name: str) -> Placement:
+        """How it would move to `name` if that had enough memory and space."""
+        guest, needs = one.guest, one.needs
+        if reason := self._closed(one, name):
+            return Placement(guest, Way.STAYS, reason)
+        source = self._known[guest.node].processor if guest.node in self._known else Processor()
+        target, shutdown = self._known[name], one.shutdown
+        if one.runs and needs.changes_processor(source, target.processor):
+            shutdown = shutdown or f"its CPU type is {needs.cpu_type} and {name} has another processor"
+        if one.runs and (missing := " and ".join(needs.missing(source, target, live=not shutdown))):
+            return Placement(guest, Way.STAYS, f"{name} lacks {missing}")
+        missing = "" if guest.template else " and ".join(needs.missing(source, target, live=False))
+        if not shutdown or (guest.vmid in self._by_ha and guest.kind == "lxc"):
+            return Placement(guest, Way.MOVES, "", name, missing)
+        if guest.vmid in self._by_ha:
+            reason = f"HA only migrates it live, but {shutdown}: stop its HA service first"
+            return Placement(guest, Way.STAYS, reason)
+        if guest.status in ("paused", "prelaunch", "suspended"):
+            return Placement(guest, Way.STAYS, f"{shutdown}, and it cannot shut down while paused: resume it")
+        return Placement(guest, Way.RESTARTS, shutdown, name)
+
+    def _closed(self, one: Migration, name: str) -> str:
+        """Why it cannot move to `name` even while it is stopped."""
+        if error := self._refusals.get((one.guest.vmid, name)):
+            return f"{name}: {error}"
+        if name not in one.nodes:
+            return f"{name} lacks some of its storages and devices"
+        if name not in self._known:
+            return f"provd could not ask {name} ({self._found.capacities.get(name, 'it is offline')})"
+        inactive = [key for key in sorted(one.needs.storages) if (name, key) in self._found.inactive]
+        return f"the storage {', '.join(inactive)} is not active on {name}" if inactive else ""
+
+    def _if_it_fits(self, one: Migration, option: Placement) -> Placement:
+        if option.way is Way.STAYS:
+            return option
+        name = option.target
+        demands = [("memory", one.needs.memory, self._memory[name])]
+        demands += [(f"space in {key}", size, self._room[name, key]) for key, size in one.copied.items()]
+        for what, needed, free in demands:
+            if needed > free:
+                sizes = f"{wording.size(free)} left, {wording.size(needed)} needed"
+                return Placement(one.guest, Way.STAYS, f"{name} has too little free {what} ({sizes})")
+        return option
+
+    def _rank(self, one: Migration, option: Placement) -> tuple[bool, bool, float]:
+        shares = [one.needs.memory / max(self._memory[option.target], 1)]
+        shares += [size / max(self._room[option.target, key], 1) for key, size in one.copied.items()]
+        return option.way is Way.RESTARTS, bool(option.missing), -max(shares) if self._tight else max(shares)
+
+
+def _reasons(options: Sequence[Placement]) -> str:
+    return ", ".join(dict.fromkeys(one.reason for one in options))
