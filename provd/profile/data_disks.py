@@ -50,7 +50,7 @@ if ! awk '!/^ *#/ { print $3 == "swap" ? $1 : $2 }' "$fstab" 2>/dev/null | grep 
 fi
 [ "$3" != swap ] || exec swapon --all --ifexists
 mkdir -p "$r$2" || exit
-[ "$3" = later ] || mountpoint -q "$2" || timeout 60 mount --fstab "$fstab" --target "$2" >&2
+[ "$3" != now ] || mountpoint -q "$2" || timeout 60 mount --fstab "$fstab" --target "$2" >&2
 """
 
 _ENABLE = """\
@@ -58,7 +58,8 @@ unit="$r/etc/systemd/system/$1"
 if [ ! -e "$unit" ]; then
     mkdir -p "${unit%/*}" && cat >"$unit" && systemctl daemon-reload && printf '%s\\n' "$1" || exit
 fi
-[ "$2" = later ] || timeout 60 systemctl enable --now "$1" >&2
+[ "$2" = never ] || systemctl enable "$1" >&2 || exit
+[ "$2" != now ] || timeout 60 systemctl start "$1" >&2
 """
 
 
@@ -81,7 +82,8 @@ def _scripts(mounts: Sequence[Mount]) -> Iterator[tuple[Sequence[str], str]]:
     for mount in mounts:
         # CephFS and the storages in /mnt/pve exist only after the join.
         needs_cluster = "ceph" in mount.type or mount.source.startswith("/mnt/pve/")
-        when = "later" if needs_cluster or "noauto" in mount.options else "now"
+        when = "later" if needs_cluster or not mount.was_mounted else "now"
+        when = "never" if "noauto" in mount.options else when
         if mount.unit:
             yield (_ENABLE, mount.unit, when), mount.text
         elif mount.type == "swap":

@@ -16,6 +16,8 @@ from provd.cluster.quorum_guard import guard_quorum
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import ClusterFailed
+from provd.domain.installation.restore import Restore
+from provd.domain.operations import Kind
 from provd.system.ssh import Session
 
 POLL_SECONDS = 1.0
@@ -115,11 +117,15 @@ async def _lower_expected_votes(context: OperationContext, admin: ClusterAdmin, 
 async def _clean_up(context: OperationContext, admin: ClusterAdmin) -> None:
     if admin.key is None:
         return
-    cleaned = await admin.clean_up(context.node, str(context.operation.id))
+    # The cluster's firewall applies within seconds of the join, and the node's own rules may let provd in.
+    snapshot = context.snapshot if context.operation.kind in (Kind.REBUILD, Kind.REJOIN) else None
+    keep = snapshot is not None and snapshot.facts.restore is not Restore.CLEAN
+    cleaned = await admin.clean_up(context.node, str(context.operation.id), keep_settings=keep)
+    kept = ", except its own settings" if keep else ""
     if cleaned.copy:
         await context.report(
             Event.CLUSTER_FILES_REMOVED,
-            f"what {context.node} left in /etc/pve was removed; a copy is on {cleaned.member}: "
+            f"what {context.node} left in /etc/pve was removed{kept}; a copy is on {cleaned.member}: "
             f"{cleaned.copy}",
         )
     if cleaned.guests:

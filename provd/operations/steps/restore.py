@@ -9,7 +9,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.errors import Incomplete, ProfileFailed
 from provd.domain.installation.restore import Restore
 from provd.operations.steps.context import Context
-from provd.operations.steps.set_up import cluster_needs_network
+from provd.operations.steps.set_up import ANSWER_SECONDS, cluster_needs_network
 from provd.operations.steps.step import Situation, Step
 from provd.profile import steps as profile_steps
 from provd.profile.apply import take_steps
@@ -56,6 +56,9 @@ def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: flo
 
 
 async def _apply_sdn(context: Context) -> str:
+    with trio.move_on_after(ANSWER_SECONDS):  # The step below reports a host that does not answer.
+        if not await actions.has_sdn(context.run):
+            return "the cluster has none"
     advice = "Apply it in Proxmox VE: Datacenter → SDN"
     step = profile_steps.Step(title="SDN", take=actions.apply_sdn, advice=advice, seconds=300)
     return await take_steps(context, context.run, [step])

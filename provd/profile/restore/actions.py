@@ -121,10 +121,12 @@ timeout 60 mount -a >&2
 exit 0
 """
 
+_HAS_SDN = """! grep -qs '"type"' "$r/etc/pve/sdn/.running-config" || echo yes"""
+
 # A join does not write /etc/network/interfaces.d/sdn.
 _SDN = """\
-grep -qs '"type"' "$r/etc/pve/sdn/.running-config" || exit 0
-pvesh set "/nodes/$(hostname)/network" >&2 && echo "applied the networks of the cluster"
+pvesh set "/nodes/$(hostname)/network" >&2 && ls "$r/etc/network/interfaces.d/sdn" >/dev/null || exit
+echo "applied the networks of the cluster"
 """
 
 _ACCOUNTS = re.compile(r"etc/(passwd|group|g?shadow)")
@@ -218,6 +220,10 @@ async def _await_rename(run: Run) -> None:
             return
 
 
+async def has_sdn(run: Run) -> bool:
+    return bool(await run_script(run, _HAS_SDN))
+
+
 async def apply_sdn(run: Run) -> str:
     return await run_script(run, _SDN)
 
@@ -231,7 +237,8 @@ async def restore_services(run: Run, plan: Plan) -> str:
         await run_script(run, _WRITE_SHARED, path, stdin=entry.content)
     stopped = compare.stopped_units(plan, new)
     if stopped or plan.mounts:
-        await run_script(run, _START, *stopped)
+        units = [one.unit for one in plan.mounts if one.unit and one.was_mounted]
+        await run_script(run, _START, *units, *stopped)
     if ssh := _missing(plan, new, lambda path, _: bool(_SSHD.fullmatch(path))):
         await run_script(run, _BACK_UP, *ssh)
         await _write(run, plan, ssh)

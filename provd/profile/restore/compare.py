@@ -66,7 +66,7 @@ def _different_files(plan: Plan, new: Settings) -> Iterable[str]:
 
 def expected_interfaces(plan: Plan) -> frozenset[str]:
     configured = {stanza.name for stanza in network.stanzas(plan.old) if plan.has_network}
-    return plan.old.names("interfaces") & configured
+    return plan.old.names("interfaces") & (configured | network.sdn_names(plan.old))
 
 
 def _expected_addresses(plan: Plan, new: Settings) -> set[str]:

@@ -2,10 +2,13 @@
 
 import re
 from collections import Counter, defaultdict
-from collections.abc import Iterable, Mapping
+from collections.abc import Iterable, Iterator, Mapping
+from contextlib import suppress
 
 from attrs import Factory, frozen
 
+from provd.domain.errors import Invalid
+from provd.domain.installation.network import Management, interfaces_file
 from provd.domain.installation.profile import Repositories
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
@@ -85,7 +88,7 @@ def _bind_mounts(plan: Plan) -> set[str]:
 
 
 def _network(plan: Plan, found: Forecast) -> None:
-    sdn = {one.name for one in interfaces.stanzas(plan.old.read("etc/network/interfaces.d/sdn"))}
+    sdn = network.sdn_names(plan.old)
     stanzas = [one for one in network.stanzas(plan.old) if one.options and one.name not in sdn]
     names = [one.name for one in stanzas]
     if plan.has_network:
@@ -95,26 +98,36 @@ def _network(plan: Plan, found: Forecast) -> None:
         _add(found.changes, f"network from the {'profile' if plan.profile.network else 'installer'}", planned)
         gone = [name for name in names if name not in planned]
         _add(found.lost, "interfaces", gone, breaks=bool(_used(plan, r"bridge=([\w.-]+)") & set(gone)))
-        usual = re.compile(r"address|netmask|gateway|bridge.(ports|stp|fd)")
-        in_profile = re.compile(r"mtu|bridge.(vlan.aware|vids)|bond.(slaves|mode|miimon|primary|xmit.*)")
-        lines = [
-            f"{one.name}: {key} {value}"
-            for one in stanzas
-            for key, value in one.options
-            if one.name in planned
-            and not usual.fullmatch(key)
-            and not (plan.profile.network and in_profile.fullmatch(key))
-        ]
-        _add(found.lost, "network settings", lines)
+        _add(
+            found.lost, "network settings", _lost_lines(plan, [one for one in stanzas if one.name in planned])
+        )
     _add(found.comes_back, "card names", plan.card_names.values())
     unpinned = [name for mac, name in network.cards(plan.old).items() if mac not in plan.card_names]
     _add(found.changes, "cards that get their names from the new system", unpinned)
     _add(found.comes_back, "SDN", sorted(sdn))
 
 
+def _lost_lines(plan: Plan, stanzas: Iterable[interfaces.Stanza]) -> Iterator[str]:
+    """The settings of these interfaces that neither the profile nor the installer writes."""
+    static, written = network.static_address(plan.old), ""
+    if static is not None and plan.profile.network is not None:
+        with suppress(Invalid):  # The check `links` reports it.
+            written = interfaces_file(plan.profile.network, Management(static.cidr, static.gateway))
+    planned = {(one.name, *option) for one in interfaces.stanzas(written) for option in one.options}
+    management = set(map(str, (static.cidr, static.cidr.ip, static.gateway))) if static else set()
+    for one in stanzas:
+        for key, value in one.options:
+            is_usual = value in management or re.fullmatch(r"netmask|bridge.(ports|stp|fd)|bond.slaves", key)
+            if not is_usual and (one.name, key.replace("_", "-"), value) not in planned:
+                yield f"{one.name}: {key} {value}"
+
+
 def _mounts(plan: Plan, found: Forecast) -> None:
     needed = _bind_mounts(plan) | {path.strip("/") for path in plan.old.lines("provd/directories")}
     needed.discard("var/lib/vz")
+    root = ",".join(options for _, target, _, options in plan.old.rows("etc/fstab", 4) if target == "/")
+    own = [one for one in root.split(",") if not re.fullmatch(r"|defaults|errors=.*|compress=.*", one)]
+    _add(found.lost, "mount options of the root file system", own)
     for title, every in (
         ("mounts", mounts.mounts(plan.old)),
         ("encrypted volumes", mounts.encrypted(plan.old)),

@@ -13,6 +13,7 @@ from provd.domain.installation.network import IPInterface
 from provd.profile.restore.settings import Settings
 
 MAIN = "etc/network/interfaces"
+SDN = "etc/network/interfaces.d/sdn"
 MOST_SOURCED = 200
 
 _SOURCE = re.compile(r"^[ \t]*source(-directory)?[ \t]+(\S+).*$", re.MULTILINE)

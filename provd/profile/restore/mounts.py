@@ -28,6 +28,7 @@ class Mount:
     """The name of its systemd unit. Empty: it is in /etc/fstab."""
     text: str = ""
     """The content of that unit."""
+    was_mounted: bool = True
     problem: str = ""
     """Why it does not come back."""
 

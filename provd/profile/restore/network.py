@@ -21,6 +21,10 @@ def stanzas(system: Settings) -> Sequence[interfaces.Stanza]:
     return interfaces.stanzas(interfaces.flattened(system))
 
 
+def sdn_names(system: Settings) -> set[str]:
+    return {one.name for one in interfaces.stanzas(system.read(interfaces.SDN))}
+
+
 def addresses(system: Settings) -> Sequence[IPInterface]:
     return [address for stanza in stanzas(system) for address in stanza.addresses]
 

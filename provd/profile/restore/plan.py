@@ -99,7 +99,12 @@ class Plan:
 
     @property
     def mounts(self) -> Sequence[Mount]:
-        return [] if self.is_clean else [one for one in mounts.mounts(self.old) if not one.problem]
+        active = mounts.mounted(self.old)
+        return [
+            evolve(one, was_mounted=not active or mounts.unescape(one.target).rstrip("/") in active)
+            for one in mounts.mounts(self.old)
+            if not one.problem and not self.is_clean
+        ]
 
     def missing_packages(self, new: Settings) -> Sequence[str]:
         wanted = set() if self.is_clean else software.essential_packages(self.old)
@@ -184,7 +189,13 @@ class Plan:
         if "etc/sysctl.conf" in files and old.release != new.release:
             # Debian 13 reads only the directory.
             files["etc/sysctl.d/99-sysctl.conf"] = Entry(link="../sysctl.conf")
-        return {path: entry for path, entry in files.items() if not _has(new, path, entry)}
+        # The new system has files of its own, so the last ones may exceed the limits there.
+        unread = new.sizes("skipped")
+        return {
+            path: entry
+            for path, entry in files.items()
+            if not _has(new, path, entry) and unread.get(path) != len(entry.content or entry.link)
+        }
 
     def _merged(self, old: Settings, new: Settings, files: Files) -> Mapping[str, str]:
         """The files that combine lines of both systems."""

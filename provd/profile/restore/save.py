@@ -88,6 +88,9 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
         wanted = {path for path in fitting if additions or topics[path] is not Topic.ADDITIONS} - requested
         requested.update(wanted)
         entries.update(await _fetch(run, wanted))
+        for path in wanted - entries.keys():
+            if topics[path] not in (Topic.ADDITIONS, Topic.INSTALLATION):
+                raise ProfileFailed(f"/{one_line(path)} could not be read")
 
     for _ in range(REFERENCE_DEPTH):
         await fetch(additions=False)
@@ -142,9 +145,6 @@ async def _fetch(run: Run, wanted: Collection[str]) -> archive.Files:
     directories = {parent for path in wanted for parent in parents(path)}
     names = [*sorted(wanted), *(f"{directory}/." for directory in sorted(directories))]
     found = await _download(run, _PACK_FILES, stdin=encode("\0".join(names)))
-    for path in wanted:
-        if path not in found and paths.topic_of(path) not in (Topic.ADDITIONS, Topic.INSTALLATION):
-            raise ProfileFailed(f"/{one_line(path)} could not be read")
     return {path: entry for path, entry in found.items() if path in wanted or entry.is_directory}
 
 

@@ -312,3 +312,11 @@ def test_names_are_rejected_or_quoted(name: str) -> None:
         assert name in said.stdout.decode().split("\0")
         assert not name.startswith(("-", "."))
         assert "/" not in name
+
+
+async def test_a_node_that_comes_back_keeps_its_own_settings(node):
+    removed_node(node)
+    for name in ("host.fw", "pveproxy-ssl.key", "pve-ssl.key"):
+        node.put(f"{NODES}/pve3/{name}", name)
+    assert (await node.run(leave_commands.tidy_command("pve3", "17", keep_settings=True))).exit_status == 0
+    assert {path.name for path in (node.root / NODES / "pve3").iterdir()} == {"host.fw", "pveproxy-ssl.key"}
