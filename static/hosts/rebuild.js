@@ -34,7 +34,7 @@ export function wireRebuild(id) {
 
   byId("open-rebuild").addEventListener("click", () => {
     for (const name of CHOICES) delete choices[name];
-    choices.restore = byId("rebuild-restore")?.value ?? "everything";
+    choices.restore = byId("rebuild-restore")?.value ?? dialog.dataset.restore;
     check();
   });
   dialog.addEventListener("click", ({ target }) => target.closest("#check-again") && check());

@@ -281,6 +281,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("network", with_network("eno1"), OK, "vmbr0"),
     ("network", with_network("eno7"), BLOCKED, "eno7"),
     ("network", lab(2, it=with_network("eno7")), WARNING, "eno7"),
+    ("settings", GOOD, OK, "no setting"),
     ("settings", evolve(GOOD, restoration=Restoration()), WARNING, "could not read"),
     ("settings", evolve(GOOD, restoration=Restoration(unread="timeout")), UNKNOWN, "clean system"),
     (

@@ -11,7 +11,13 @@ from provd.domain.checks import Result
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed
 from provd.domain.installation.profile import Profile, Repositories
+from provd.domain.installation.restore import Restore
 from provd.domain.machines.identity import Identity
+from provd.preflight.checks import old_system
+from provd.preflight.facts import Restoration
+from provd.profile.restore.archive import Entry
+from provd.profile.restore.plan import Plan
+from provd.profile.restore.settings import Settings
 
 READ = evolve(GOOD, machine=Identity(links=HARDWARE.links), contents=CONTENTS, risks=Risks())
 SUBSCRIBED = Profile(repositories=Repositories.ENTERPRISE, subscription_key="pve2c-0123456789")
@@ -95,3 +101,20 @@ def with_ceph(**changes):
 def test_results(name, facts, result):
     check = found(facts, name)
     assert ("final" if check.final else check.result) == result
+
+
+@pytest.mark.parametrize(
+    ("restore", "saved", "result"),
+    [
+        (Restore.ESSENTIALS, "key", Result.OK),
+        (Restore.ESSENTIALS, "former key", Result.BLOCKED),
+        (Restore.CLEAN, "key", Result.BLOCKED),
+    ],
+)
+def test_a_key_blocks_unless_it_comes_back(restore, saved, result):
+    def system(key):
+        return Settings({"etc/crypttab": Entry.of("data UUID=1 /root/key"), "root/key": Entry.of(key)})
+
+    restoration = Restoration(present=system("key"), plan=Plan(system(saved), restore))
+    facts = evolve(READ, risks=Risks(keys={"data": "/root/key"}), restoration=restoration)
+    assert old_system.keys(facts).result is result

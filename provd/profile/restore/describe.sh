@@ -20,6 +20,7 @@ ls sys/class/net >"$d/interfaces"
 # A bond replaces the addresses of its cards. Virtual functions and random addresses change at each start.
 for device in sys/class/net/*/device; do
     card="${device%/device}"
+    [ ! -e "$card/wireless" ] || continue # The link files match only Ethernet.
     if [ -e "$device" ] && [ ! -e "$device/physfn" ] && ! grep -qsx 1 "$card/addr_assign_type"; then
         echo "${card##*/} $(cat "$card/bonding_slave/perm_hwaddr" || cat "$card/address")"
     fi

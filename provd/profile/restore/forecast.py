@@ -39,7 +39,8 @@ class Item:
 
     @property
     def heading(self) -> str:
-        return wording.capitalized(self.title) + (f" ({wording.size(self.size)})" if self.size else "")
+        title = self.title if self.title.startswith("provd") else wording.capitalized(self.title)
+        return title + (f" ({wording.size(self.size)})" if self.size else "")
 
     def __str__(self) -> str:
         return self.heading + (f": {shown(self.names)}" if self.names else "")

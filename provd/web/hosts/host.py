@@ -8,6 +8,7 @@ from provd.domain.errors import NotFound
 from provd.domain.hosts import Discovery, Host, HostId, LocalBoot
 from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.installation.products import Product
+from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.machines.power import PowerAction
 from provd.domain.operations import Operation
@@ -71,6 +72,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return page.draw(
             **rebuild_dialog(parts, host),
             machines=questions(parts, host.id),
+            restore=_preselected_restore(parts, host),
             leftovers=leftovers_view(parts, host),
             outlook=summary,
             note=summary.why or ("" if is_reason else note),
@@ -162,3 +164,9 @@ def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
 
 def _end(operation: Operation) -> str:
     return f"{operation.kind} {operation.outcome}: {operation.detail}"
+
+
+def _preselected_restore(parts: Parts, host: Host) -> Restore:
+    """Another attempt keeps the choice of the first: the old system may not be trusted."""
+    pinned = parts.store.read(lambda db: snapshots.pinned(db, host.id))
+    return pinned.facts.restore if pinned is not None else Restore.EVERYTHING

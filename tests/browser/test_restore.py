@@ -1,0 +1,27 @@
+"""The choice of what a rebuild restores."""
+
+from playwright.sync_api import expect
+
+from browser.homelab import open_homelab
+from browser.pages import open_page
+from fake_root import FakeRoot
+
+
+def test_the_lists_follow_the_choice(tmp_path, visit):
+    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+        lab.start()
+        machine = lab.world.member_machine(3)
+        for path in ("etc/cron.d/<b>job", "var/lib/vz/snippets/hook.sh", "var/lib/vz/template/iso/a.iso"):
+            FakeRoot(machine.root).put(path, "x" * 2048)
+        host = lab.do(lab.world.register_member, machine)
+        lab.do(lab.world.power_on_member, machine)
+        page = visit(lab)
+        open_page(page, f"/hosts/{host['id']}")
+        page.locator("#open-rebuild").click()
+        back, lost = page.locator("[data-list=comes_back]"), page.locator("[data-list=lost]")
+        expect(back).to_contain_text("<b>job")
+        expect(lost).to_contain_text("ISO images (2 KiB)")
+        page.get_by_label("Restore from the old system").select_option("clean")
+        expect(lost).to_contain_text("hook.sh")
+        expect(page.get_by_label("Restore from the old system")).to_have_value("clean")
+        page.close()
