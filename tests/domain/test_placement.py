@@ -96,3 +96,8 @@ def test_a_member_that_is_unknown_or_has_refused_takes_nothing():
 def test_every_member_that_ha_may_choose_must_suit(affinity, target):
     services = {100: affinity, 1: Affinity(node="pve1"), 2: Affinity(node="pve2")}
     assert targets(cluster(guest(bridges={"vmbr1"}), services=services), by_ha={100}) == {100: target}
+
+
+def test_a_stopped_service_may_leave_the_nodes_of_its_rule():
+    services = {100: Affinity(priorities={"pve3": 0}, strict=True)}
+    assert targets(cluster(guest(status="stopped"), services=services)) == {100: "pve1"}

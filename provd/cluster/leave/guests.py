@@ -100,8 +100,8 @@ class GuestMigration:
         """Raises `ClusterFailed` if HA would move a service back that the host cannot run."""
         left = set(await self._admin.displaced_from(context.node, context.password))
         while left and (found := await self._read_away(context, left)):
-            # If a lock or a rule holds a service back, HA leaves it where it is.
-            free = evolve(found, each=[one for one in found.each if not one.obstacle], services={})
+            # If a rule holds a service back, HA leaves it where it is.
+            free = evolve(found, services={})
             _require_places(plan_return(free, context.node, by_ha=left), may_restart=False)
             left -= {one.guest.vmid for one in found.each}
 

@@ -208,9 +208,8 @@ def _machine(guest: Guest, data: Any, storages: Sequence[ResourceRow], asked: st
     said = parse(Preconditions, data, asked)
     if not said.running or guest.status == "stopped":  # The status in the list is some seconds old.
         guest = evolve(guest, status="running" if said.running else "stopped")
-    # The plan applies the HA rules itself, to the places that the other services will have.
     refused = data.get("not_allowed_nodes") or {}
-    only_by_ha = [node for node, why in refused.items() if set(why) == {"blocking-ha-resources"}]
+    only_by_ha = [node for node, why in refused.items() if _only_other_services(why)]
     mapped = data.get("mapped-resource-info") or {name: {} for name in data.get("mapped-resources") or ()}
     devices = [name for name in said.local_resources if name not in mapped]
     fixed = [name for name in devices if name not in _ONLY_LIVE]
@@ -232,6 +231,12 @@ def _machine(guest: Guest, data: Any, storages: Sequence[ResourceRow], asked: st
         shutdown=", ".join(reasons) if said.running else "",
         obstacle="; ".join([*obstacles, *_fixed_volumes(guest, volumes, snapshots, storages)]),
     )
+
+
+def _only_other_services(why: Mapping[str, Any]) -> bool:
+    """Whether a node is refused only for the HA services on it. The plan knows where those will be."""
+    causes = {one.get("cause") for one in why.get("blocking-ha-resources", ())}
+    return len(why) == 1 and causes == {"resource-affinity"}
 
 
 def _container(guest: Guest, config: GuestConfig, storages: Sequence[ResourceRow]) -> Migration:

@@ -89,7 +89,7 @@ class _Planner:
         return 1, choice, -one.needs.memory, -sum(one.copied.values()), one.guest.vmid
 
     def _place(self, one: Migration) -> Placement:
-        guest, allowed = one.guest, self._allowed(one.guest.vmid)
+        guest, allowed = one.guest, self._allowed(one)
         if one.obstacle or not self._members:
             return Placement(guest, Way.STAYS, one.obstacle or "no other member is online")
         if not allowed:
@@ -114,10 +114,12 @@ class _Planner:
             self._service_nodes[guest.vmid] = best.target
         return best
 
-    def _allowed(self, vmid: int) -> Sequence[str]:
-        """Follows `select_service_node` of pve-ha-manager 5.2."""
+    def _allowed(self, one: Migration) -> Sequence[str]:
+        """Follows pve-ha-manager 5.2, which does not bind a stopped service to its nodes."""
+        vmid = one.guest.vmid
         rules = self._found.services.get(vmid, Affinity())
-        names = [name for name in self._members if name in rules.priorities or not rules.strict]
+        is_bound = rules.strict and (one.runs or vmid in self._by_ha)
+        names = [name for name in self._members if name in rules.priorities or not is_bound]
         if vmid in self._by_ha:
             highest = max((rules.priorities.get(name, -1) for name in names), default=-1)
             names = [name for name in names if rules.priorities.get(name, -1) == highest]

@@ -1,12 +1,13 @@
 """What a node says about moving its guests, in the words of qemu-server 9.1 and pve-container 6.1."""
 
 import json
+import subprocess
 from typing import Any
 
 import pytest
 
 from provd.cluster.status.capacity import RESERVE, parse_capacity
-from provd.cluster.status.migrations import Answers, parse_migrations
+from provd.cluster.status.migrations import Answers, migrations_command, parse_migrations
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.migration import Affinity, Migration, Needs
 from provd.domain.errors import ClusterFailed
@@ -169,6 +170,22 @@ def test_the_zfs_cache_counts_as_free_memory():
     output = f"Mem:  9 8 7 6 5 {GB}\narc c_min: {GB}\narc size: {8 * GB}\n"
     assert parse_capacity(output, {}).memory == 8 * GB - RESERVE
     assert parse_capacity("interfaces: lo\n", {}) == "it did not report its memory"
+
+
+def test_pvesh_answers_if_the_perl_modules_fail(tmp_path):
+    pvesh = f"case $2 in */migrate) echo '{machine()}';; *) echo '[]';; esac"
+    for name, script in {"perl": "exit 2", "pvesh": pvesh}.items():
+        (tmp_path / name).write_text(f"#!/bin/sh\n{script}\n")
+        (tmp_path / name).chmod(0o755)
+    config = tmp_path / "etc/pve/nodes/pve3/qemu-server/101.conf"
+    config.parent.mkdir(parents=True)
+    config.write_text("cipassword: secret\ncpu: host")
+    guests = [Guest(vmid=101, kind="qemu", node="pve3", name="", status="running")]
+    env = {"PATH": f"{tmp_path}:/usr/bin:/bin", "PROVD_ROOT": str(tmp_path)}
+    output = subprocess.check_output(["sh", "-c", migrations_command("pve3", guests)], env=env, text=True)
+    [found] = parse_migrations(Answers(output, "pve3"), guests).each
+    assert (found.nodes, found.needs.cpu_type) == ({"pve1", "pve2"}, "host")
+    assert "secret" not in output
 
 
 def test_a_strange_answer() -> None:
