@@ -108,7 +108,8 @@ def _last_done(db: Db, operation: Operation) -> str:
     if operation.ending is Outcome.DONE:
         return "remove_key"
     if not operation.cleaning_up and activity.has_in(db, operation.id, [Event.KEY_REMOVED]):
-        return "compare"
+        names = list(KINDS[Kind.REBUILD].steps)
+        return names[names.index("remove_key") - 1]
     if operation.cleaning_up and activity.has_in(
         db, operation.id, [Event.JOIN_VERIFIED, Event.CLUSTER_CREATED]
     ):

@@ -79,7 +79,7 @@ MILESTONES: Mapping[State, Milestone] = {
         next=State.JOINING,
         expected="provd to log in over SSH and start the join",
         check="Check that provd can reach the host's SSH port.",
-        left=("The new system of {host} is running. It is not a member of the cluster.",),
+        left=("The new system of {host} is running.",),
     ),
     State.JOINING: Milestone(
         title="Join the cluster",

@@ -3,6 +3,7 @@
 from datetime import UTC, datetime, timedelta
 
 import pytest
+from attrs import evolve
 
 from provd.domain.activity import Activity, Event
 from provd.domain.cluster.cluster import Certificate
@@ -28,7 +29,7 @@ def operation(kind: Kind = Kind.REBUILD, outcome: Outcome | None = None) -> Oper
         started_by="anna",
         started_at=NOW - timedelta(minutes=12),
         outcome=outcome,
-        reason=Reason("no disk was found"),
+        reason=Reason("" if outcome is Outcome.DONE else "no disk was found"),
         finished_at=NOW if outcome else None,
     )
 
@@ -148,3 +149,10 @@ def test_reports_certificates_that_were_not_renewed_in_time() -> None:
 def test_a_renewal_has_its_own_titles(event, title):
     one = news_of(Activity(id=1, at=NOW, event=event, message="text"), None, URL)
     assert (one.title, one.url) == (title, f"{URL}/cluster")
+
+
+def test_a_success_names_its_failed_steps():
+    done = evolve(operation(outcome=Outcome.DONE), reason=Reason("these steps did not succeed: Ceph"))
+    one = news(Event.OPERATION_DONE, done)
+    assert one.title == "pve3 is ready, with problems"
+    assert one.text.endswith("These steps did not succeed: Ceph")

@@ -9,6 +9,7 @@ import trio
 from provd.cluster.create.create import ClusterCreation
 from provd.cluster.join import commands
 from provd.cluster.join.join import REMOVAL_SECONDS, ClusterJoin
+from provd.cluster.join.rules import membership_problem
 from provd.cluster.ssh.temporary_key import KEY_LIVES
 from provd.config.provisioning import NewMachines
 from provd.domain.activity import Event
@@ -78,6 +79,8 @@ async def _join(context: Context) -> None:
 async def _finish(context: Context) -> None:
     """The host deletes what could undo its join, so the join must be recorded before."""
     services = context.services
+    if not context.has_done(JOIN.name):  # It has joined in an earlier attempt.
+        await _verify_again(await context.with_password())
     if services.access.creates(context.host):
         return
     with join_deadline(context), suppress(AuthRefused):  # See `ClusterJoin.run`.
@@ -94,6 +97,14 @@ async def _links(context: Context) -> Sequence[IPAddress]:
         if not chosen and (plan := await context.restore_plan()) is not None:
             return plan.links(context.membership.links)
     return chosen
+
+
+async def _verify_again(context: Context) -> None:
+    services, name = context.services, context.operation.hostname
+    avoid = "" if services.access.creates(context.host) else name
+    cluster = await services.admin.cluster(context.password, avoid=avoid)
+    if problem := membership_problem(cluster, name, context.ssh.address):
+        raise JoinFailed(f"{name} had joined, but now {problem}", advice=["If it was removed, rebuild it."])
 
 
 @contextmanager
