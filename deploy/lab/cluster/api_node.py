@@ -36,6 +36,7 @@ def report(request: Request) -> Any:
     texts = "".join(f"\n# cat /{file.relative_to(root)}\n{file.read_text()}" for file in files)
     if not _files(request, "etc/network/interfaces"):  # It has no simulated machine.
         texts += "\n# cat /etc/network/interfaces\niface lo inet loopback\n"
+    texts += "# output '/etc/pve/sdn/.+\\.cfg' file(s)\n"
     return f"{texts}\n# ip -details -statistics address\n{cards}"
 
 

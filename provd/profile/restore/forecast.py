@@ -249,6 +249,8 @@ def _unreadable(plan: Plan, found: Forecast) -> None:
     )
     _add(found.lost, "all that provd cannot read without an SSH key", unread)
     _add(found.lost, "snippets that guests use", sorted(_used(plan, r"local:snippets/[^,\s]+")), breaks=True)
+    if plan.has_network and not plan.card_names:
+        found.lost.append(Item("the names of the cards, which the network files need", breaks=True))
     named = [
         f"/{pattern}"
         for pattern in paths.references(plan.old)

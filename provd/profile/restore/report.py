@@ -18,6 +18,7 @@ _HEADING = re.compile(
     r"\n(?:==== .* ====|# (cat /(?:etc|proc)/\S+(?: 2>/dev/null)?|pveversion --verbose|pvesubscription get"
     r"|apt-cache policy .*|pvesm status|findmnt --ascii|ip -details .*|pct list))\n"
 )
+_DIRECTORY = re.compile(r"^# output '/.*' file\(s\)\n", re.MULTILINE)
 _FILE = re.compile(
     r"cat /(etc/(hosts|fstab|network/interfaces(\.d/\w[\w.-]*)?|apt/sources\.list(\.d/\w[\w.-]*)?))"
 )
@@ -40,7 +41,8 @@ def layout(system: Settings, hostname: str, known: Layout) -> Layout:
 def parse(report: object, dns: object, time: object, asked: str) -> Settings:
     if not isinstance(report, str) or not isinstance(dns, dict) or not isinstance(time, dict):
         raise unexpected(asked, "no system report")
-    parts = _HEADING.split("\n" + report.encode(errors="replace").decode())
+    report = _DIRECTORY.sub("", report.encode(errors="replace").decode())
+    parts = _HEADING.split(f"\n{report}")
     output = {
         command: text
         for command, text in zip(parts[1::2], parts[2::2], strict=True)
