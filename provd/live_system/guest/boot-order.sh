@@ -3,8 +3,10 @@
 efivars=/sys/firmware/efi/efivars
 
 # The content of the variable $1 in hexadecimal numbers of $2 bytes. Its file begins with four bytes of attributes.
+# od cannot skip them in the file itself, because efivarfs does not support seeking.
 efi_variable() {
-    od -An -v -j4 -tx"$2" "$efivars/$1-8be4df61-93ca-11d2-aa0d-00e098032b8c" 2>/dev/null | tr a-f A-F | xargs
+    cat "$efivars/$1-8be4df61-93ca-11d2-aa0d-00e098032b8c" 2>/dev/null | od -An -v -j4 -tx"$2" 2>/dev/null |
+        tr a-f A-F | xargs
 }
 
 # The entries for network boot at the beginning of the boot order, separated by commas. Nothing with BIOS.
