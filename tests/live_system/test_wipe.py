@@ -98,8 +98,11 @@ class Machine:
     def run(self, provd: Provd, task: str = "wipe") -> int:
         """Run the task until it ends, and return its status."""
         with serving(provd) as url:
-            (self.root / "settings").write_text(f"url={url}\ntoken=secret\ntask={task}\n")
-            command = "sleep() { :; }; . /functions.sh; . /settings; . /tasks/$task.sh"
+            (self.root / "settings").write_text(
+                f"url={url}\ntoken=secret\ntask={task}\nmac=02:00:00:00:00:01\n"
+            )
+            # The chroot shares the network cards of the computer that runs the tests.
+            command = "sleep() { :; }; ip() { :; }; . /functions.sh; . /settings; . /tasks/$task.sh"
             return subprocess.run(
                 [str(shutil.which("chroot")), self.root, "/bin/sh", "-c", command],
                 env={"PATH": "/bin"},
@@ -154,7 +157,9 @@ def test_erases_only_the_disks_that_provd_names(machine: Machine) -> None:
     assert kept.read_bytes() == before
     assert provd.last == {"sda": "erased 100 overwrite"}
     assert provd.machine["dmi"]["system"]["serial"] == "G6 TN"
-    assert provd.machine["network_interfaces"] == [{"link": "eth0", "mac": "02:00:00:00:00:01"}]
+    assert provd.machine["network_interfaces"] == [
+        {"link": "eth0", "mac": "02:00:00:00:00:01", "carrier": False}
+    ]
     assert provd.machine["disks"][0] == {
         "device": "/dev/sda",
         "model": "Lab disk",
@@ -162,6 +167,10 @@ def test_erases_only_the_disks_that_provd_names(machine: Machine) -> None:
         "wwid": "",
         "size": SIZE,
         "usb": False,
+        "vendor": "",
+        "usb_serial": "",
+        "rotational": True,
+        "signatures": ["unknown"],
     }
 
 

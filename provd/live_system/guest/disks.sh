@@ -21,6 +21,7 @@ text() {
 # Without boot partitions of eMMC, hidden paths of NVMe, and devices that other devices consist of.
 list_disks() {
     for disk in /sys/block/*; do
+        [ -e "$disk" ] || continue
         case ${disk##*/} in
             loop* | ram* | zram* | sr* | fd* | dm-* | md* | nbd* | mmcblk*boot* | mmcblk*rpmb) continue ;;
         esac

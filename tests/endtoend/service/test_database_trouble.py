@@ -27,6 +27,7 @@ def trouble(request: pytest.FixtureRequest, world: World) -> Iterator[Trouble]:
     if request.param == "locked":
         yield partial(locked, world.database)
     else:
+        world.use_installer_url()  # The small disk hides the image.
         with small_disk(state) as disk:
             yield disk.full
 
