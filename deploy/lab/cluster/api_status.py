@@ -141,6 +141,7 @@ def disks(request: Request) -> Any:
             "wwn": udev.get("ID_WWN", "unknown"),
         }
         for udev in known
+        if udev.get("SUBSYSTEM") == "block"
     ]
 
 

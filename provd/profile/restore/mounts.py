@@ -50,7 +50,8 @@ class Devices:
     def of(cls, old: Settings) -> "Devices":
         root = mounted(old).get("/", "")
         pool = root.partition("/")[0]
-        uuids, system = {}, {root} - {""}
+        uuids: dict[str, str] = {}
+        system = {root} - {""}
         try:
             disks = [list(_tree(one)) for one in json.loads(old.read("provd/lsblk.json"))["blockdevices"]]
             for disk in disks:

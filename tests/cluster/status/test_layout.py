@@ -1,5 +1,6 @@
 """From what a member reports about its installation to the answer file of its rebuild."""
 
+import re
 import tomllib
 from datetime import UTC, datetime
 
@@ -86,7 +87,7 @@ def test_repeats_a_mirror_with_the_options_that_the_installer_has(tmp_path):
     old = pool(("mirror", 2))
     setup = answer(tmp_path, old, "zfs: {compress: off, arc_max: 2048}")["disk-setup"]
     assert setup["zfs"] == {"raid": "raid1", "ashift": 13, "compress": "off", "copies": 1, "arc-max": 2048}
-    assert len(setup["filter"]) == 2
+    assert set(re.findall("SERIAL.", " ".join(setup["filter"].values()))) == {"SERIALa", "SERIALb"}
     assert "sha512" in old.differences[0]
 
 
