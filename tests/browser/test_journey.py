@@ -139,7 +139,7 @@ def trusted(tmp_path: Path) -> Iterator[Homelab]:
 
 
 def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
-    """From the page of the rebuild, whose step has failed."""
+    """From the page of the host, and by a repair. The failed step stays visible."""
     machine = trusted.machine()
     host = trusted.register(machine, options={"profile": {"packages": ["no-such-package"]}})
     operation = trusted.rebuild(host)
@@ -147,12 +147,17 @@ def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
     trusted.until_over(operation)
     page = visit(trusted)
     open_page(page, f"/ops/{operation['id']}")
-    page.get_by_role("link", name="Apply profile again").click()
+    expect(page.locator("#leftovers")).to_contain_text("failed")
+    open_page(page, f"/hosts/{host['id']}")
+    page.locator("#open-profile").click()
     page.get_by_role("dialog").get_by_role("button", name="Apply profile").click()
     page.wait_for_url("**/ops/2")
     expect(word(page.locator("#outcome"), "done")).to_be_visible()
     expect(page.get_by_role("list", name="Profile")).to_contain_text("no-such-package")
-    expect(page.get_by_role("link", name="Apply profile again")).to_be_visible()
+    page.get_by_role("button", name="Repair").click()
+    page.wait_for_url("**/ops/3")
+    expect(word(page.locator("#outcome"), "failed")).to_be_visible()
+    expect(page.locator("#leftovers")).to_be_visible()
 
 
 def test_a_host_is_removed_while_its_page_is_open(lab: Homelab, page: Page) -> None:

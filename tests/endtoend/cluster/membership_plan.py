@@ -364,7 +364,7 @@ class Play:
         if node is None or node.online or node.root is None:
             return
         root = PveRoot(Path(node.root))
-        if root.read().hostname == name and root.path("/etc/corosync/authkey").exists():
+        if root.path("/etc/corosync/authkey").exists() and root.read().hostname == name:
             self.world.cluster.repair_configuration(name)
             if root.read().failed_units:
                 services.start_corosync(root)

@@ -11,6 +11,7 @@ from attrs import evolve
 
 from provd.domain.activity import Level, NewActivity
 from provd.domain.checks import Result
+from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
 from provd.domain.hosts import Discovery, Host, HostId, HostOptions, Mac, OperationId, StaticAddress
 from provd.domain.lifecycle import Fact, State
@@ -261,13 +262,12 @@ def test_shows_the_details_of_disks() -> None:
         Disk(device="/dev/sda", model="WDC", serial="WX1"),
         Disk(device="/dev/sdb", serial="WX2", wwn_id="0x5000c500a1b2c3d4"),
     )
-    machine = Hardware(identity="x", product="box", installer=(9, 2), links=(), disks=disks)
-    assert machine.describe_disk("/dev/sda") == "/dev/sda (WDC, serial WX1)"
-    assert machine.describe_disk("/dev/nvme0n1") == "/dev/nvme0n1", "another machine's, or a new one"
-    assert (
-        machine.describe_disk("/dev/disk/by-id/wwn-0x5000c500a1b2c3d4")
-        == "/dev/disk/by-id/wwn-0x5000c500a1b2c3d4, last seen as /dev/sdb (serial WX2)"
-    )
+    for name, shown in (
+        ("/dev/sda", ["/dev/sda (WDC, serial WX1)"]),
+        ("/dev/nvme0n1", []),
+        ("/dev/disk/by-id/wwn-0x5000c500a1b2c3d4", ["/dev/sdb (serial WX2)"]),
+    ):
+        assert [disk.detailed for disk in DiskSelection.shown([name], disks).chosen] == shown
 
 
 async def test_the_rebuild_dialog_waits_for_the_checks(parts: Parts) -> None:
@@ -304,6 +304,7 @@ async def test_the_checks_decide_what_to_confirm(
         "disks": ["/dev/sda"],
         "serials": [],
         "steps": [],
+        "forecast": None,
         "drain": False,
         "can_drain": False,
         "checks": [a_check(result, result.name) for result in Result],
