@@ -88,6 +88,8 @@ def _run(
     os.environ.update(environ)
     sys.argv = ["provd", *arguments]
     warnings.simplefilter("error")
+    # httpcore does not close the iterator over a body in memory if the request is cancelled while it is sent.
+    warnings.filterwarnings("ignore", r"Async generator 'httpx\._content\.ByteStream", ResourceWarning)
     if before is not None:
         before()
     sys.exit(main(arguments))

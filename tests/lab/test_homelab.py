@@ -211,8 +211,8 @@ async def test_a_running_lab(tmp_path: Path) -> None:
                     await read_until(f"{FIRST}  has completed its start")
                     seen = len(daemon.of("/api/hosts"))
                     await daemon.wait_for("/api/hosts", seen + operator.RESTART_CHECKS + 3)
-                    # Two boots each time, and none more although the host is still said to be pxe_ready.
-                    assert len(daemon.of(f"/ipxe/{FIRST.replace(':', '-')}")) == 2 * times
+                    # One network boot each time, although the host is still said to be pxe_ready.
+                    assert len(daemon.of(f"/ipxe/{FIRST.replace(':', '-')}")) == times
                     daemon.hosts[FIRST] = "ready"
                     await daemon.wait_for("/api/hosts", seen + operator.RESTART_CHECKS + 5)
             assert processes_of(made.directory / "machines")

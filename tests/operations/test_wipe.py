@@ -151,8 +151,9 @@ async def test_a_machine_that_reports_is_not_reset(parts: Parts) -> None:
     await parts.fleet.found(host.id, lambda db: activity.has_in(db, operation.id, [Event.HOST_POWER]) or None)
     assert parts.fleet.starting == {host.id}
     await ask(parts, operation)
-    await trio.testing.wait_all_tasks_blocked()
-    assert parts.fleet.starting == set()
+    with trio.fail_after(TIMEOUT):
+        while parts.fleet.starting:
+            await parts.fleet.change_signal.next().wait()
     await parts.wipe_starter.select_disks(operation.id, "pve1", ["WX1"], "a test")
     parts.fleet.starting.add(host.id)
     assert await ask(parts, operation) == "wait\n"

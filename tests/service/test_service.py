@@ -104,7 +104,9 @@ def correct_a_mistake(machine: Container) -> None:
 
 def run_doctor(machine: Container) -> None:
     """The unit's restrictions stop none of the checks, and do not hide the ARP table."""
-    checks = json.loads(machine.run("provd", "doctor", "--output", "json", check=False))["checks"]
+    checks = json.loads(machine.run("sh", "-c", "provd doctor --output json 2>/dev/null", check=False))[
+        "checks"
+    ]
     assert "Traceback" not in machine.run("journalctl", "-u", "provd"), checks
     ports = [check["message"] for check in checks if check["name"] == "ports"]
     assert ports, checks

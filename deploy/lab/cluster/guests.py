@@ -48,7 +48,8 @@ def perl(machine: Machine, words: list[str]) -> int:
     """Only a script that reads the paths in its arguments from the API."""
     _, script, *paths = words
     assert "PVE::API2->find_handler" in script, f"not simulated: {words}"
-    state = cluster_of(machine).read()
+    with cluster_of(machine).edit() as state:
+        pass  # This moves the files of guests that HA has moved since the last change.
     for path in paths:
         try:
             print(path, json.dumps(_get(machine, state, path)))

@@ -50,6 +50,8 @@ async def test_a_member_is_rebuilt_with_ssh_key_and_token_only(tmp_path: Path) -
         present = await world.call("GET", f"/api/hosts/{host['id']}/present-options")
         assert present["problems"] == []
         await world.call("PATCH", f"/api/hosts/{host['id']}", {"options": present["options"]})
+        shown = await world.call("POST", f"/api/hosts/{host['id']}/rebuild?dry_run=true")
+        assert "/etc/cron.d/backup" in json.dumps(shown["forecast"]["lost"])
         over = await world.until_over(await world.rebuild(host))
         assert over["outcome"] == "done", await world.messages(over)
         assert world.member_states() == {"pve1": True, "pve2": True, "pve3": True}
@@ -59,7 +61,7 @@ async def test_a_member_is_rebuilt_with_ssh_key_and_token_only(tmp_path: Path) -
         with tarfile.open(fileobj=io.BytesIO(saved.content)) as archive:
             assert "etc/cron.d/backup" in archive.getnames()
         [(missing,)] = world.rows("SELECT missing FROM snapshots")
-        assert json.loads(missing)["files"] == ["/etc/cron.d/backup"]
+        assert json.loads(missing) == {}
 
 
 async def test_a_host_joins_with_its_configured_node_id_and_links(tmp_path: Path) -> None:
