@@ -97,7 +97,7 @@ def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]
         return [f"{name} keeps working. Guests that have not moved back stay where they are."]
     effects = parts.sequencer.cancel_effects(operation)
     if host.state not in MILESTONES:
-        return [TRAITS[operation.kind].stopped.format(host=name), *effects]
+        return [*effects, TRAITS[operation.kind].stopped.format(host=name)]
     return [
         f"{name} is marked as failed and boots from its local disk.",
         *(sentence.format(host=name) for sentence in MILESTONES[host.state].left),

@@ -1,10 +1,12 @@
 """kill -9 during a rebuild: the operation continues after the next start, and finishes."""
 
-from pathlib import Path
+from functools import partial
 
 import trio
 
 from endtoend.command import provd
+from endtoend.forked import start_provd
+from endtoend.steps.faults import install
 from endtoend.world import World
 from provd.domain.activity import Event
 from provd.domain.lifecycle import REBUILD_STATES, State
@@ -29,29 +31,23 @@ async def test_a_daemon_killed_in_every_state_finishes(world: World) -> None:
     assert world.member_states()["nuc1"]
 
 
-async def test_a_daemon_killed_after_it_removed_the_temporary_key_finishes(world: World) -> None:
-    """It cannot log in to the host any more. An existing member confirms the join."""
-    world.set_faults(udp_blocked=True)
+async def test_a_daemon_killed_after_it_removed_the_temporary_key_finishes(world, tmp_path, monkeypatch):
+    """It cannot log in to the host any more."""
+    fault = tmp_path / "remove_key"
+    fault.write_text("kill after")
+    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=partial(install, tmp_path)))
     await world.start()
     machine = world.machine()
     operation = await world.rebuild(await world.register(machine))
     world.power_on(machine)
-    out = machine.root / f"run/provd-join-{operation['id']}/log"
-    await said(out, "waiting for quorum")
+    with trio.fail_after(TIMEOUT):
+        while fault.exists():
+            await trio.sleep(0.05)
     await world.kill()
-    world.set_faults(udp_blocked=False)
-    await said(out, "joined")
-    (machine.root / "root/.ssh/authorized_keys2").unlink()
+    assert not (machine.root / "root/.ssh/authorized_keys2").exists()
     await world.start()
     over = await world.until_over(operation)
     assert over["outcome"] == "done", await world.messages(operation)
-
-
-async def said(file: Path, word: str) -> None:
-    """Wait until the log of the join has `word`."""
-    with trio.fail_after(TIMEOUT):
-        while not (file.exists() and word in file.read_text()):
-            await trio.sleep(0.01)
 
 
 async def test_a_restart_asks_for_the_entered_password_again(world: World) -> None:

@@ -9,6 +9,7 @@ from functools import partial
 from random import Random
 
 import pytest
+import trio
 
 from deploy.lab.machine.data_disks import is_in_use, read_data
 from endtoend.forked import start_provd
@@ -17,6 +18,7 @@ from endtoend.steps.scenarios import NAME, SCENARIOS
 from endtoend.world import open_world
 from provd.domain.lifecycle import SETTLED
 from provd.operations.kinds.registry import KINDS
+from timeouts import TIMEOUT
 
 FAULTS = ("fail", "cancel", "kill")
 
@@ -99,6 +101,9 @@ async def check_result(scenario, step, fault):
 
 async def check_promises(scenario):
     world, machine = scenario.world, scenario.machine
+    with trio.fail_after(TIMEOUT):  # HA moves its services back some time after a maintenance.
+        while world.cluster.read().ha_moves_at:
+            await trio.sleep(0.05)
     assert "Traceback" not in world.log.read_text()
     assert set(world.rows("SELECT detail FROM steps WHERE outcome = 'failed'")) <= {(CAUSE,)}
     assert world.rows("SELECT * FROM locks") == []
