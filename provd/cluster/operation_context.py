@@ -6,6 +6,7 @@ from attrs import field, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.snapshot import Membership, Snapshot
+from provd.domain.errors import Incomplete
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Departure, Kind, Operation, Safeguards, Stage
 from provd.domain.text.secrets import Secret
@@ -86,6 +87,11 @@ class OperationContext:
             host_id=self.operation.host_id,
             operation_id=self.operation.id,
         )
+
+    def incomplete(self, event: Event, message: str) -> Incomplete:
+        """Log a warning, and return the error for a step that the operation can do without."""
+        self.fleet.note_soon(self.activity(event, message, Level.WARNING))
+        return Incomplete(message)
 
     async def report(self, event: Event, message: str, level: Level = Level.INFO) -> None:
         """Write a line to the operation's activity log."""

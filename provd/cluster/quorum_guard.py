@@ -77,11 +77,13 @@ async def guard_quorum(context: OperationContext, admin: ClusterAdmin, cluster: 
     try:
         done = await admin.run_in_any_shell(command, avoid=hostname, password=context.password)
     except ClusterFailed as exc:
-        if not await admin.uses_ha(context.password, avoid=hostname):
-            return
+        error = exc
+    else:
+        if GUARDING in done.stdout:
+            message = f"{member.name} keeps its quorum without {hostname}, so that HA does not reset it"
+            await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
+        return
+    if await admin.uses_ha(context.password, avoid=hostname):
         raise ClusterFailed(
-            f"HA would reset {member.name} without quorum; provd needs a shell there to prevent it: {exc}"
-        ) from exc
-    if GUARDING in done.stdout:
-        message = f"{member.name} keeps its quorum without {hostname}, so that HA does not reset it"
-        await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
+            f"HA would reset {member.name} without quorum; provd needs a shell there to prevent it: {error}"
+        ) from error

@@ -64,6 +64,7 @@ class Sequencer:
                 outcome, detail = Outcome.DONE, await step.do(context) or ""
             except Incomplete as exc:
                 outcome, detail = Outcome.FAILED, str(exc)
+                await fleet.write_pending()
             await fleet.change(partial(_finish, context, step, outcome, detail))
         if not (failed := fleet.store.read(lambda db: steps.not_done(db, operation.id))):
             return None

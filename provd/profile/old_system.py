@@ -6,10 +6,9 @@ from attrs import frozen
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.operation_context import OperationContext
-from provd.domain.activity import Event, Level
+from provd.domain.activity import Event
 from provd.domain.cluster.snapshot import Snapshot
 from provd.domain.errors import (
-    Incomplete,
     StoreError,
     StoreUnavailable,
 )
@@ -55,8 +54,7 @@ class OldSystem:
             raise
         except StoreError as exc:
             message = "the saved settings of the old system are encrypted with another sealing key"
-            await context.report(Event.SETTINGS_MISSING, message, Level.WARNING)
-            raise Incomplete(message) from exc
+            raise context.incomplete(Event.SETTINGS_MISSING, message) from exc
 
     async def open(self, snapshot: Snapshot) -> Settings:
         """Raises `StoreError` and `ProfileFailed`."""

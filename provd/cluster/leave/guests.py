@@ -66,13 +66,16 @@ class GuestMigration:
             _require_places(placements, may_restart=may_restart)
             guest, target = placements[0].guest, placements[0].target
             await remember(guest.vmid, "")
+            failure: str | ClusterFailed
             try:
                 failure = await self._migrate(context, placements[0])
             except ClusterFailed as exc:
+                failure = exc
+            if isinstance(failure, ClusterFailed):
                 # After a lost connection, the migration may still be running.
-                if not isinstance(exc.__cause__, SshFailed):
+                if not isinstance(failure.__cause__, SshFailed):
                     await self._forget_if_home(context, guest)
-                raise
+                raise failure
             if not failure:
                 await remember(guest.vmid, target)
             elif await self._forget_if_home(context, guest):
@@ -113,8 +116,7 @@ class GuestMigration:
         try:
             everything = await self._admin.guests(context.password, avoid=context.node)
         except ClusterFailed as exc:
-            await context.report(Event.GUEST_STAYS, f"the guests did not move back: {exc}", Level.WARNING)
-            raise Incomplete(str(exc)) from exc
+            raise context.incomplete(Event.GUEST_STAYS, f"the guests did not move back: {exc}") from exc
         failures = []
         for guest in (one for one in everything if one.vmid in moved):
             try:

@@ -5,7 +5,7 @@ from functools import partial
 
 import trio
 
-from provd.domain.activity import Event, Level
+from provd.domain.activity import Event
 from provd.domain.cluster.snapshot import CephServices
 from provd.domain.errors import ClusterFailed, Incomplete, ProfileFailed, SshFailed
 from provd.domain.lifecycle import ANSWERED
@@ -76,8 +76,7 @@ async def _end_noout(context: Context) -> None:
         await context.services.admin.run(ceph.end_noout_command(context.node))
     except ClusterFailed as exc:
         message = f"run `ceph osd unset-group noout {context.node}` on a member: {exc}"
-        await context.report(Event.CLUSTER_UNDO, message, Level.WARNING)
-        raise Incomplete(message) from exc
+        raise context.incomplete(Event.CLUSTER_UNDO, message) from exc
     await context.report(
         Event.CLUSTER_UNDO, f"Ceph replaces the data of {context.node} if its OSDs stay away"
     )

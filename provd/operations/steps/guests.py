@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 
 from provd.cluster.leave.guests import GuestMigration
-from provd.domain.activity import Event, Level
-from provd.domain.errors import ClusterFailed, Incomplete
+from provd.domain.activity import Event
+from provd.domain.errors import ClusterFailed
 from provd.domain.operations import Guests
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Situation, Step, Undo
@@ -36,8 +36,7 @@ async def _end_maintenance(context: Context) -> None:
     except ClusterFailed as exc:
         command = f"ha-manager crm-command node-maintenance disable {node}"
         message = f"{node} is still in HA maintenance ({exc}): run `{command}`"
-        await context.report(Event.MAINTENANCE_REMAINS, message, Level.WARNING)
-        raise Incomplete(message) from exc
+        raise context.incomplete(Event.MAINTENANCE_REMAINS, message) from exc
     await context.report(Event.MAINTENANCE_ENDED, f"HA maintenance of {node} has ended")
 
 
@@ -46,8 +45,7 @@ async def _end_maintenance_if_fit(context: Context) -> None:
         await GuestMigration(context.services.admin).require_fit_for_ha(context)
     except ClusterFailed as exc:
         message = f"{context.node} stays in HA maintenance: {exc.reason.cause}"
-        await context.report(Event.MAINTENANCE_REMAINS, message, Level.WARNING)
-        raise Incomplete(message) from exc
+        raise context.incomplete(Event.MAINTENANCE_REMAINS, message) from exc
     await _end_maintenance(context)
 
 

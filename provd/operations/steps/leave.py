@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from attrs import evolve
 
-from provd.domain.activity import Event, Level
-from provd.domain.errors import Incomplete, InventoryFailed
+from provd.domain.activity import Event
+from provd.domain.errors import InventoryFailed
 from provd.domain.lifecycle import State
 from provd.domain.operations import Stage
 from provd.operations.steps.boot import offer_installer
@@ -68,8 +68,7 @@ async def _leave_inventory(context: Context) -> str:
         result = await context.services.remove_from_inventory(context.host)
     except InventoryFailed as exc:
         message = f"could not remove {context.operation.hostname} from the inventory. Remove it there: {exc}"
-        await context.report(Event.INVENTORY_REMAINS, message, Level.WARNING)
-        raise Incomplete(message) from exc
+        raise context.incomplete(Event.INVENTORY_REMAINS, message) from exc
     await context.report(Event.INVENTORY_REMOVED, result)
     return result
 

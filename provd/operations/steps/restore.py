@@ -96,8 +96,7 @@ async def _differences(context: Context, plan: Plan) -> Differences:
             new = await read_settings(context.run)
     except (ProfileFailed, trio.TooSlowError) as exc:
         result = f"the new system could not be compared with the old one: {str(exc) or 'no answer in time'}"
-        await context.report(Event.SETTINGS_MISSING, result, Level.WARNING)
-        raise Incomplete(result) from exc
+        raise context.incomplete(Event.SETTINGS_MISSING, result) from exc
     return await trio.to_thread.run_sync(differences, plan, new)
 
 
