@@ -271,6 +271,8 @@ def rebuild(
     confirm(f"This erases {', '.join(report['disks']) or 'the disk'} of {name}. Continue?", yes)
     if report.get("serials"):
         body["disks"] = report["serials"]
+    if force:  # It must not cover a check that begins to block later. An empty list would cover all.
+        body["force_only"] = [check["name"] for check in report["checks"] if check["overridable"]] or ["none"]
     finish(client, client.post(path, {**body, "force": name if force else None}), waits, output)
 
 

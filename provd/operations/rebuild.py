@@ -36,6 +36,8 @@ class RebuildRequest:
     cluster_password: Secret | None = None
     force: str | None = None
     """The host's name, typed to continue although a check blocks the rebuild."""
+    force_only: tuple[str, ...] = ()
+    """The names of the checks that `force` overrides. Empty: all, also those that no dry run has shown."""
     drain: bool | None = None
     """Default: as configured."""
     restart_guests: bool = False
@@ -97,9 +99,10 @@ class RebuildStarter:
                 "cluster_password",
             )
         report, facts = await self.check(host_id, request)
+        unseen = request.force_only and any(one.name not in request.force_only for one in report.blockers)
         report.raise_if_blocked(
-            forced=request.force is not None,
-            override=f"To rebuild it anyway, set force to {host.hostname!r}.",
+            forced=request.force is not None and not unseen,
+            override="Check again." if unseen else f"To rebuild it anyway, set force to {host.hostname!r}.",
         )
         options = options_of(request, report, facts)
         operation = await self.operations.start(host_id, Kind.REBUILD, by, options)

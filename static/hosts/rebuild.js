@@ -46,6 +46,7 @@ export function wireRebuild(id) {
 
   wireForm("rebuild-form", async ({ cluster_password: password, test_minutes: minutes, trust_first_machine: trust, force }) => {
     const request = { cluster_password: password || undefined, ...choices, test_minutes: Number(minutes), force };
+    request.force_only = byId("rebuild-force")?.dataset.overrides.split(",");
     const disks = byId("erases")?.dataset.serials.match(/\S+/g) ?? undefined;
     const operation = await post(path, { ...request, disks, trust_first_machine: Boolean(trust) });
     location.assign(`/ops/${operation.id}`);

@@ -140,7 +140,9 @@ async def test_a_member_with_guests_is_not_rebuilt(lab: World) -> None:
     status, problem = await lab.rebuild(host, force="pve4")
     assert (status, problem["field"]) == (422, "force")
     assert lab.untouched(host)
-    status, started = await lab.rebuild(host, force="pve3")
+    shown = [check["name"] for check in (await lab.rebuild(host))[1]["checks"]]
+    assert (await lab.rebuild(host, force="pve3", force_only=["ceph"]))[0] == 409
+    status, started = await lab.rebuild(host, force="pve3", force_only=shown)
     assert status == 202
     [line] = lab.told("rebuild.overridden")
     assert line.operation_id == started["id"]
