@@ -51,6 +51,7 @@ def test_disks_are_selected_and_erased(lab: Homelab, page: Page) -> None:
     page.get_by_role("button", name="Erase disks…").click()
     dialog = page.get_by_role("dialog")
     expect(dialog).to_contain_text("nuc1 can be erased")
+    expect(dialog.locator("#wipe-steps")).to_contain_text("Verify machine and disks")
     dialog.get_by_label("Type nuc1 to confirm").fill("nuc1")
     dialog.get_by_role("button", name="Erase disks").click()
     page.wait_for_url("**/ops/*")

@@ -11,9 +11,10 @@ from provd.domain.installation.products import Product
 from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.machines.power import PowerAction
-from provd.domain.operations import Operation
+from provd.domain.operations import Kind, Operation
 from provd.images.signed_loaders import GRUB
 from provd.installer.plan import plan_or_reason
+from provd.operations.kinds.registry import KINDS
 from provd.progress.last_attempt import last_attempt
 from provd.store import activity, inventory_outbox, operations
 from provd.store.cluster import snapshots
@@ -98,6 +99,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             local_boots=LOCAL_BOOTS,
             products=tuple(Product),
             wipe=None,
+            removal_steps=[step.title for step in KINDS[Kind.DECOMMISSION].steps.values()],
             certificates=certificates(parts, host.id),
             power_actions=POWER_ACTIONS,
             power_drivers=POWER_DRIVERS,

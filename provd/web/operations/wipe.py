@@ -9,7 +9,8 @@ from quart import Blueprint, Response, g
 from provd.domain.errors import NotFound
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.machines.wipe import CHOSEN, DiskState, Wipe, WipedDisk, verification
-from provd.domain.operations import Operation, Outcome
+from provd.domain.operations import Kind, Operation, Outcome
+from provd.operations.kinds.registry import KINDS
 from provd.operations.start_wipe import WipeRequest
 from provd.preflight.view import PreflightCheckView, preflight_check_view
 from provd.store import operations
@@ -52,6 +53,7 @@ class WipeChecksView(TypedDict):
     checks: Sequence[PreflightCheckView]
     disks: Sequence[WipedDiskView]
     """Those that the machine is known to have."""
+    steps: Sequence[str]
 
 
 class ErasedMachineView(TypedDict):
@@ -107,6 +109,7 @@ def blueprint(parts: Parts) -> Blueprint:
             "blocked": bool(report.blockers),
             "checks": [preflight_check_view(check) for check in report.checks],
             "disks": [disk_view(disk) for disk in disks],
+            "steps": [step.title for step in KINDS[Kind.WIPE].steps.values()],
         }
         return fragment("operations/wipe-form.html", wipe=view) if wants_fragment() else view
 
