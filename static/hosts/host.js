@@ -3,6 +3,7 @@
 import { call, fragment, get, post } from "../common/api.js";
 import { attempt, say } from "../common/attempt.js";
 import { wireForm } from "../common/forms.js";
+import { wireMenus } from "../common/menu.js";
 import { follow } from "../events/live.js";
 import { wireLeftovers } from "../operations/leftovers.js";
 import { wireRebuild } from "./rebuild.js";
@@ -14,6 +15,8 @@ const main = byId("main");
 const id = Number(main.dataset.host);
 
 // --- actions ---
+
+wireMenus();
 
 // A blocked button says why. Captured, so that nothing else happens.
 addEventListener("click", (event) => {
@@ -83,14 +86,12 @@ main.addEventListener("click", async ({ target }) => {
   if (!target.closest("[data-act=unprotect]")) return;
   await attempt(() => call("DELETE", `/api/hosts/${id}/protection`));
   await refresh();
-  byId("open-protect")?.focus();
 });
 
 wireForm("protect-form", async ({ reason }) => {
   await call("PUT", `/api/hosts/${id}/protection`, { reason });
   byId("protect-dialog").close();
   await refresh();
-  byId("unprotect")?.focus();
 });
 
 wireRebuild(id);
@@ -128,7 +129,7 @@ main.addEventListener("click", async ({ target }) => {
   if (!target.closest("[data-act=cancel-boot-once]")) return;
   await attempt(() => call("DELETE", `/api/hosts/${id}/boot-once`));
   await refresh();
-  byId("open-boot-once").focus();
+  byId("more").querySelector("summary").focus();
 });
 
 wireLeftovers();

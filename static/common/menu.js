@@ -1,0 +1,19 @@
+// Menus of buttons: <details class="menu">. They close after a choice, a click elsewhere or Escape.
+
+const openMenu = () => document.querySelector(".menu[open]");
+
+export function wireMenus() {
+  // Captured before a dialog opens, which gives the focus back to where it was.
+  addEventListener("click", ({ target }) => {
+    const menu = openMenu();
+    if (!menu || target.closest("summary")?.parentElement === menu) return;
+    menu.open = false;
+    if (menu.contains(target)) menu.querySelector("summary").focus();
+  }, true);
+  addEventListener("keydown", ({ key }) => {
+    const menu = openMenu();
+    if (!menu || key !== "Escape") return;
+    menu.open = false;
+    menu.querySelector("summary").focus();
+  });
+}
