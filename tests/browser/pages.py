@@ -50,3 +50,9 @@ def never_loaded_again(*pages: Page) -> Iterator[None]:
     yield
     for page in pages:
         assert page.evaluate("window.isTheSame"), f"{page.url} was loaded again"
+
+
+def choose(page: Page, action: str) -> None:
+    """From the menu of a host."""
+    page.locator("#more summary").click()
+    page.locator("#more").get_by_role("button", name=action).click()

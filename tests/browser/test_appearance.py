@@ -9,6 +9,7 @@ from browser.appearance import Screenshots
 from browser.browser_errors import Witness
 from browser.conftest import Visit, open_context
 from browser.homelab import Homelab, open_homelab
+from browser.pages import choose
 from provd.domain.lifecycle import State
 
 
@@ -45,6 +46,16 @@ def opened(button: str) -> Callable[[Page], None]:
     return act
 
 
+def chosen(action: str) -> Callable[[Page], None]:
+    """A dialog from the menu of a host."""
+
+    def act(page: Page) -> None:
+        choose(page, action)
+        expect(page.get_by_role("dialog")).to_be_visible()
+
+    return act
+
+
 def checked(page: Page) -> None:
     opened("Rebuild…")(page)
     expect(page.get_by_role("button", name="Wipe and rebuild")).to_be_enabled()
@@ -73,9 +84,9 @@ PAGES: Mapping[str, tuple[str, Callable[[Page], object]]] = {
     "host, installing": ("/hosts/4", lambda page: None),
     "host, registered": ("/hosts/6", lambda page: None),
     "host, rebuild": ("/hosts/1", checked),
-    "host, boot options": ("/hosts/1", opened("Boot options…")),
-    "host, power": ("/hosts/1", opened("Power…")),
-    "host, remove": ("/hosts/1", opened("Remove…")),
+    "host, boot options": ("/hosts/1", chosen("Boot options…")),
+    "host, power": ("/hosts/1", chosen("Power…")),
+    "host, remove": ("/hosts/1", chosen("Remove…")),
     "operation, done": ("/ops/1", lambda page: None),
     "operation, failed": ("/ops/2", lambda page: None),
     "operation, cancelled": ("/ops/3", lambda page: None),

@@ -9,7 +9,7 @@ from playwright.sync_api import Page, expect
 from browser.browser_errors import Witness
 from browser.conftest import Visit
 from browser.homelab import Homelab, open_homelab
-from browser.pages import never_loaded_again, open_page, step, tile, word
+from browser.pages import choose, never_loaded_again, open_page, step, tile, word
 from deploy.lab.machine.machine import Machine
 from endtoend.world import Json
 from provd.domain.lifecycle import REBUILD_STATES, State
@@ -149,7 +149,7 @@ def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
     open_page(page, f"/ops/{operation['id']}")
     expect(page.locator("#leftovers")).to_contain_text("failed")
     open_page(page, f"/hosts/{host['id']}")
-    page.locator("#open-profile").click()
+    choose(page, "Apply profile…")
     page.get_by_role("dialog").get_by_role("button", name="Apply profile").click()
     page.wait_for_url("**/ops/2")
     expect(word(page.locator("#outcome"), "done")).to_be_visible()
@@ -164,7 +164,7 @@ def test_a_host_is_removed_while_its_page_is_open(lab: Homelab, page: Page) -> N
     """The page says so and has no buttons."""
     host = lab.register(lab.machine())
     open_page(page, "/hosts/1")
-    page.get_by_role("button", name="Boot options…").click()
+    choose(page, "Boot options…")
     with never_loaded_again(page):
         lab.call("DELETE", f"/api/hosts/{host['id']}", expect=204)
         expect(page.locator("#removed")).to_be_visible()
@@ -184,7 +184,7 @@ def test_the_power_form_keeps_what_it_does_not_show(lab: Homelab, page: Page, po
     path = f"/api/hosts/{host['id']}"
     before = lab.call("PATCH", path, {"options": {"power": power}})["options"]
     open_page(page, f"/hosts/{host['id']}")
-    page.get_by_role("button", name="Power…").click()
+    choose(page, "Power…")
     page.get_by_role("button", name="Set up…").click()
     dialog = page.locator("#power-setup-dialog")
     dialog.get_by_role("button", name="Save").click()

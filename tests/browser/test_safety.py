@@ -5,7 +5,7 @@ from shutil import rmtree
 from playwright.sync_api import Page, expect
 
 from browser.homelab import Homelab
-from browser.pages import never_loaded_again, open_page, tile
+from browser.pages import choose, never_loaded_again, open_page, tile
 from endtoend.world import Json
 
 
@@ -30,12 +30,12 @@ def test_paused_operations_are_resumed_or_cancelled(lab: Homelab, page: Page) ->
     assert lab.call("GET", f"/api/hosts/{hosts[2]['id']}")["armed_until"]
 
     open_page(page, f"/hosts/{hosts[1]['id']}")
-    page.get_by_role("button", name="Protect…").click()
+    choose(page, "Protect…")
     page.get_by_label("Reason").fill("it has the photos")
     page.get_by_role("dialog").get_by_role("button", name="Protect").click()
     expect(page.locator("#why-rebuild")).to_contain_text("nuc2 is protected: it has the photos.")
-    page.get_by_role("button", name="Remove protection").click()
-    expect(page.get_by_role("button", name="Protect…")).to_be_focused()
+    choose(page, "Remove protection")
+    expect(page.locator("#more summary")).to_be_focused()
     expect(page.locator("#why-rebuild")).to_have_count(0)
 
 

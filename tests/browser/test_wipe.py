@@ -4,7 +4,7 @@ from playwright.sync_api import Page, expect
 
 from browser.browser_errors import Witness
 from browser.homelab import Homelab
-from browser.pages import open_page
+from browser.pages import choose, open_page
 from deploy.lab.machine.hardware import gpu_node, in_boot
 
 
@@ -17,7 +17,7 @@ def test_nothing_is_erased_if_no_disk_is_selected(lab: Homelab, page: Page, witn
     lab.power_on(machine)
     lab.until(host, "ready")
     open_page(page, f"/hosts/{host['id']}")
-    page.get_by_role("button", name="Erase disks…").click()
+    choose(page, "Erase disks…")
     dialog = page.get_by_role("dialog")
     dialog.get_by_label("Samsung SSD 980 PRO").uncheck()
     dialog.get_by_label("Type nuc1 to confirm").fill("nuc1")
@@ -48,7 +48,7 @@ def test_disks_are_selected_and_erased(lab: Homelab, page: Page) -> None:
     machine = lab.machine()
     host = lab.register(machine, options={"cluster": "none"})
     open_page(page, f"/hosts/{host['id']}")
-    page.get_by_role("button", name="Erase disks…").click()
+    choose(page, "Erase disks…")
     dialog = page.get_by_role("dialog")
     expect(dialog).to_contain_text("nuc1 can be erased")
     expect(dialog.locator("#wipe-steps")).to_contain_text("Verify machine and disks")
