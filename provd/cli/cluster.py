@@ -4,7 +4,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked
-from provd.cli.forecast import print_forecast, restore_option
+from provd.cli.forecast import print_forecast, restore_option, untested_option
 from provd.cli.operations import finish
 from provd.cli.output import (
     complete_host,
@@ -61,6 +61,7 @@ def create(
 @click.argument("hosts", nargs=-1, shell_complete=complete_host)
 @click.option("--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart.")
 @restore_option
+@untested_option
 @click.option("--between", "window", metavar="22:00-06:00", help="Start rebuilds only between these times.")
 @yes_option
 @output_option
@@ -70,6 +71,7 @@ def renew(
     hosts: tuple[str, ...],
     restart_guests: bool,
     restore: str | None,
+    accept_untested: tuple[str, ...],
     window: str | None,
     yes: bool,
     output: str,
@@ -85,6 +87,8 @@ def renew(
     }
     if restore:  # An older daemon refuses the field.
         request["restore"] = restore
+    if accept_untested:
+        request["accept_untested"] = list(accept_untested)
     confirm_hosts(client, "/api/cluster/renewal", request, "Renew the cluster with {}, in this order?", yes)
     print_renewal(client.post("/api/cluster/renewal", request), output)
 

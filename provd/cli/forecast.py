@@ -5,6 +5,7 @@ from typing import Any
 
 import click
 
+from provd.domain.cluster.untested import Untested
 from provd.domain.installation.restore import Restore
 
 restore_option = click.option(
@@ -12,6 +13,13 @@ restore_option = click.option(
     type=click.Choice([one.value for one in Restore]),
     help="What a member gets back. essentials (default): what the cluster and the guests need. everything: "
     "also added packages, users and files. clean: no old file.",
+)
+
+untested_option = click.option(
+    "--accept-untested",
+    type=click.Choice([one.value for one in Untested]),
+    multiple=True,
+    help="Accept a part that provd's tests cannot run on real disks. Repeat it for each one.",
 )
 
 _LISTS = (("comes_back", "Comes back", "green"), ("changes", "Changes", "yellow"), ("lost", "Is lost", "red"))

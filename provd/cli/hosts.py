@@ -6,7 +6,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked, Failed, WrongUse
-from provd.cli.forecast import print_forecast, restore_option
+from provd.cli.forecast import print_forecast, restore_option, untested_option
 from provd.cli.operations import cancel_operation, finish
 from provd.cli.output import (
     age,
@@ -212,6 +212,7 @@ def adopt(client: Client, host: str, yes: bool) -> None:
     help="Install on this disk instead of the configured one. Repeat it for each disk of a RAID.",
 )
 @restore_option
+@untested_option
 @test_option
 @click.option(
     "--trust-first-machine", is_flag=True, help="The first machine that answers joins without a confirmation."
@@ -230,6 +231,7 @@ def rebuild(
     keep_entry: bool,
     disks: tuple[str, ...],
     restore: str | None,
+    accept_untested: tuple[str, ...],
     test_minutes: int,
     trust_first_machine: bool,
     force: bool,
@@ -255,6 +257,8 @@ def rebuild(
         body["trust_first_machine"] = True
     if restore:
         body["restore"] = restore
+    if accept_untested:
+        body["accept_untested"] = list(accept_untested)
     if disks:
         body["disks"] = list(disks)
     report = client.post(path, body, dry_run="true")

@@ -29,6 +29,8 @@ class Check:
     """What to do. Empty when there is nothing to do."""
     final: bool = False
     """A blocked rebuild cannot be forced."""
+    needs_consent: bool = False
+    """It blocks until the operator accepts what is untested, and is a warning then."""
 
     @property
     def blocks(self) -> bool:

@@ -3,11 +3,13 @@
 from collections.abc import Sequence
 from typing import Annotated
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.cluster.access import ClusterAccess
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.domain.checks import Check
+from provd.domain.cluster.renewal import MemberOptions
+from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import parse_disk
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import HostId
@@ -55,6 +57,8 @@ class RebuildRequest:
     confirmation. A machine with another serial number than the known one is still refused."""
     restore: Restore | None = None
     """What a member gets back. Default: `essentials`, or the choice of a rebuild that is not complete."""
+    accept_untested: tuple[Untested, ...] = ()
+    """Your consent to the parts that a dry run lists in `untested`."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -84,6 +88,7 @@ class RebuildStarter:
             disks=request.disks,
             restore=request.restore,
         )
+        facts = evolve(facts, accept_untested=request.accept_untested)
         return run_checks(facts), facts
 
     async def start(self, host_id: HostId, request: RebuildRequest, by: str) -> Operation:
@@ -110,19 +115,20 @@ class RebuildStarter:
             self.passwords.give(operation.id, request.cluster_password)
         return operation
 
-    async def check_member(
-        self, host_id: HostId, *, restart_guests: bool, restore: Restore
-    ) -> tuple[PreflightReport, Facts]:
-        return await self.check(
-            host_id, RebuildRequest(drain=True, restart_guests=restart_guests, restore=restore)
-        )
+    async def check_member(self, host_id: HostId, options: MemberOptions) -> tuple[PreflightReport, Facts]:
+        return await self.check(host_id, _member_request(options))
 
-    async def start_member(
-        self, host_id: HostId, by: str, *, restart_guests: bool, restore: Restore
-    ) -> Operation:
-        return await self.start(
-            host_id, RebuildRequest(drain=True, restart_guests=restart_guests, restore=restore), by
-        )
+    async def start_member(self, host_id: HostId, by: str, options: MemberOptions) -> Operation:
+        return await self.start(host_id, _member_request(options), by)
+
+
+def _member_request(options: MemberOptions) -> RebuildRequest:
+    return RebuildRequest(
+        drain=True,
+        restart_guests=options.restart_guests,
+        restore=options.restore,
+        accept_untested=options.accept_untested,
+    )
 
 
 def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -> OperationOptions:

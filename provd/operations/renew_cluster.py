@@ -15,6 +15,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.renewal import (
     Finish,
+    MemberOptions,
     Pause,
     Rebuild,
     Renewal,
@@ -24,6 +25,7 @@ from provd.domain.cluster.renewal import (
     next_step,
     unsettled,
 )
+from provd.domain.cluster.untested import Untested
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, ProvdError, StoreUnavailable
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.restore import Restore
@@ -47,12 +49,10 @@ class MemberStarter(Protocol):
     """Starts a kind of operation for a renewal."""
 
     async def check_member(
-        self, host_id: HostId, *, restart_guests: bool, restore: Restore
+        self, host_id: HostId, options: MemberOptions
     ) -> tuple[PreflightReport, Facts]: ...
 
-    async def start_member(
-        self, host_id: HostId, by: str, *, restart_guests: bool, restore: Restore
-    ) -> Operation: ...
+    async def start_member(self, host_id: HostId, by: str, options: MemberOptions) -> Operation: ...
 
 
 @frozen(kw_only=True)
@@ -65,6 +65,8 @@ class RenewalRequest:
     """Start rebuilds only between these times."""
     restore: Restore = Restore.ESSENTIALS
     """What each member gets back."""
+    accept_untested: tuple[Untested, ...] = ()
+    """Your consent to the parts that a dry run lists in `untested`."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -94,10 +96,7 @@ class ClusterRenewer:
                 "credentials.cluster_ssh_key_file or credentials.cluster_password_file"
             )
         check = self.starters[kind].check_member
-        return [
-            await check(host.id, restart_guests=request.restart_guests, restore=request.restore)
-            for host in await self._in_order(request, kind)
-        ]
+        return [await check(host.id, request) for host in await self._in_order(request, kind)]
 
     async def start(self, request: RenewalRequest, by: str, kind: Kind = Kind.REBUILD) -> None:
         """Nothing starts if a host is blocked. Raises `BlockedByChecks`, and like `check`."""
@@ -113,6 +112,7 @@ class ClusterRenewer:
                 restart_guests=request.restart_guests,
                 window=request.window,
                 restore=request.restore,
+                accept_untested=request.accept_untested,
                 at=change.at,
                 kind=kind,
             )
@@ -211,12 +211,7 @@ class ClusterRenewer:
                 return ""
             start = self.starters[renewal.kind].start_member
             try:
-                await start(
-                    turn.host_id,
-                    renewal.started_by,
-                    restart_guests=renewal.restart_guests,
-                    restore=renewal.restore,
-                )
+                await start(turn.host_id, renewal.started_by, renewal)
                 return ""
             except StoreUnavailable:
                 raise

@@ -8,10 +8,11 @@ from attrs import Factory, evolve, frozen
 
 from provd.cluster.status.risks import Risks
 from provd.config.server_types import ServerType
-from provd.domain.checks import Check, unknown
+from provd.domain.checks import Check, blocked, unknown, warning
 from provd.domain.cluster.cluster import Cluster, Guest, Node, Survey
 from provd.domain.cluster.migration import NO_GUESTS, Migrations
 from provd.domain.cluster.recognition import Lookup
+from provd.domain.cluster.untested import Untested
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import Host, IPAddress
@@ -139,6 +140,7 @@ class Facts:
     """How the guests of that member can move, or why that is unknown. Only read if provd moves them."""
     keep_entry: bool = False
     """Its entry in the cluster is kept, so its vote stays expected."""
+    accept_untested: tuple[Untested, ...] = ()
     comeback: Comeback = Factory(Comeback)
     restoration: Restoration = Factory(Restoration)
 
@@ -217,6 +219,16 @@ class Facts:
 
     def is_this_host(self, name: str) -> bool:
         return name.lower() == self.name.lower()
+
+    def untested(self, part: Untested, message: str, evidence: str) -> Check:
+        """The check of a part that needs the operator's consent."""
+        if part in self.accept_untested:
+            return evolve(warning(part.value, message, evidence), needs_consent=True)
+        advice = (
+            "Have a backup, and read deploy/docs/cluster-types.md. Then accept the risk: in the dialog, with "
+            f"`--accept-untested {part}`, or with `accept_untested` in the API."
+        )
+        return evolve(blocked(part.value, message, evidence, advice), needs_consent=True)
 
     def unreadable(self, name: str, message: str, field: str) -> Check:
         """The check `name` needs a field of the survey that provd could not read."""

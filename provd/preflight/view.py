@@ -5,6 +5,7 @@ from datetime import datetime
 from typing import Annotated, TypedDict
 
 from provd.domain.checks import Check, CheckView, Result, check_view
+from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
 from provd.domain.hosts import HostId
 from provd.domain.installation.restore import Restore
@@ -55,6 +56,9 @@ class PreflightView(TypedDict):
     can_drain: bool
     restart_guests: bool
     restore: Restore
+    untested: Sequence[Untested]
+    """The parts of this rebuild that need your consent, in `accept_untested` of the request."""
+    accept_untested: Sequence[Untested]
     forecast: ForecastView | None
     """What becomes of the old system, if there is one."""
     steps: Sequence[str]
@@ -81,6 +85,8 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "restart_guests": facts.restart_guests,
         "steps": steps,
         "restore": facts.restoration.restore,
+        "untested": [Untested(check.name) for check in report.checks if check.needs_consent],
+        "accept_untested": facts.accept_untested,
         "forecast": _forecast_view(found) if (found := lists(facts)) else None,
         "checks": [preflight_check_view(check) for check in report.checks],
     }

@@ -3,13 +3,14 @@
 A step saves a leftover before it changes anything, so that no crash can lose it.
 """
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 
 from provd.domain.hosts import HostId
 from provd.domain.steps import Leftover
 from provd.store.database import Db
 
 RETURN_GUESTS = "return_guests"
+RESUME_REPLICATION = "resume_replication"
 
 
 def put(db: Db, host_id: HostId, step: str, message: str) -> None:
@@ -32,6 +33,8 @@ def resolve(db: Db, host_id: HostId, step: str) -> None:
     db.execute("DELETE FROM leftovers WHERE host_id = ? AND step = ?", (host_id, step))
     if step == RETURN_GUESTS:
         db.execute("DELETE FROM guests_away WHERE host_id = ?", (host_id,))
+    if step == RESUME_REPLICATION:
+        db.execute("DELETE FROM suspended_jobs WHERE host_id = ?", (host_id,))
 
 
 def of(db: Db, host_id: HostId) -> list[Leftover]:
@@ -62,6 +65,22 @@ def guests(db: Db, host_id: HostId) -> Mapping[int, bool]:
     """Those that provd has moved away from the host, and whether each may restart to move."""
     rows = db.execute("SELECT * FROM guests_away WHERE host_id = ?", (host_id,))
     return {row["vmid"]: bool(row["may_restart"]) for row in rows}
+
+
+def put_jobs(db: Db, host_id: HostId, suspended: Iterable[str]) -> None:
+    """These replication jobs to the host are about to be disabled."""
+    db.executemany(
+        "INSERT OR IGNORE INTO suspended_jobs VALUES (?, ?)", [(host_id, job) for job in suspended]
+    )
+    names = ", ".join(jobs(db, host_id))
+    put(
+        db, host_id, RESUME_REPLICATION, f"Replication to it is suspended, so replicas are outdated: {names}."
+    )
+
+
+def jobs(db: Db, host_id: HostId) -> list[str]:
+    rows = db.execute("SELECT job FROM suspended_jobs WHERE host_id = ? ORDER BY job", (host_id,))
+    return [row["job"] for row in rows]
 
 
 def _describe_guests(db: Db, host_id: HostId) -> None:

@@ -20,8 +20,11 @@ async function check(path, form, fields, next) {
 
 wireForm("create-form", ({ name, test_minutes: minutes }) =>
   check("/api/cluster/create", "create-form", { name, test_minutes: Number(minutes) }, () => location.assign("/")));
-wireForm("renew-form", ({ window, restore, restart_guests }) =>
-  check("/api/cluster/renewal", "renew-form", { window, restore, restart_guests: Boolean(restart_guests) }, refresh));
+wireForm("renew-form", ({ window, restore, restart_guests }) => {
+  const accepted = [...byId("checked").querySelectorAll("[name=accept_untested]:checked")].map(({ value }) => value);
+  const fields = { window, restore, restart_guests: Boolean(restart_guests), accept_untested: accepted };
+  return check("/api/cluster/renewal", "renew-form", fields, refresh);
+});
 wireForm("confirm-form", () => confirmed());
 wireForm("forget-form", async ({ name }) => {
   await call("DELETE", `/api/cluster/create?name=${encodeURIComponent(name)}`);
@@ -31,6 +34,10 @@ wireForm("forget-form", async ({ name }) => {
 // Only what provd has checked can be confirmed.
 byId("main").addEventListener("input", ({ target }) => {
   if (target.closest("#create-form, #renew-form")) byId("checked").replaceChildren();
+  if (target.name === "accept_untested") {
+    byId("confirm-form")?.remove();
+    byId("renew-form").requestSubmit();
+  }
 });
 
 // Pause, resume, end, or leave a host out.

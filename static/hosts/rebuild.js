@@ -33,7 +33,7 @@ export function wireRebuild(id) {
   }
 
   byId("open-rebuild").addEventListener("click", () => {
-    for (const name of CHOICES) delete choices[name];
+    for (const name of [...CHOICES, "accept_untested"]) delete choices[name];
     choices.restore = byId("rebuild-restore")?.value ?? dialog.dataset.restore;
     check();
   });
@@ -41,7 +41,8 @@ export function wireRebuild(id) {
   dialog.addEventListener("change", ({ target }) => {
     if (CHOICES.includes(target.name)) choices[target.name] = target.checked;
     if (target.name === "restore") choices.restore = target.value;
-    if ([...CHOICES, "restore", "cluster_password"].includes(target.name)) check();
+    if (target.name === "accept_untested") choices.accept_untested = new FormData(target.form).getAll(target.name);
+    if ([...CHOICES, "restore", "accept_untested", "cluster_password"].includes(target.name)) check();
   });
 
   wireForm("rebuild-form", async ({ cluster_password: password, test_minutes: minutes, trust_first_machine: trust, force }) => {

@@ -7,10 +7,12 @@ its hosts, so a restart of provd or a rebuild that the operator starts cannot co
 import re
 from collections.abc import Iterator, Sequence
 from datetime import datetime, time, timedelta
+from typing import Protocol
 
 from attrs import frozen
 
 from provd.domain.cluster.cluster import Survey
+from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Invalid
 from provd.domain.hosts import HostId
 from provd.domain.installation.restore import Restore
@@ -84,6 +86,19 @@ class Turn:
         return self.operation is not None and self.operation.active
 
 
+class MemberOptions(Protocol):
+    """What the operator has chosen for the operation of each member."""
+
+    @property
+    def restart_guests(self) -> bool: ...
+
+    @property
+    def restore(self) -> Restore: ...
+
+    @property
+    def accept_untested(self) -> tuple[Untested, ...]: ...
+
+
 @frozen(kw_only=True)
 class Renewal:
     kind: Kind = Kind.REBUILD
@@ -93,6 +108,7 @@ class Renewal:
     ended_at: datetime | None = None
     restart_guests: bool = False
     restore: Restore = Restore.ESSENTIALS
+    accept_untested: tuple[Untested, ...] = ()
     window: Window | None = None
     paused: str = ""
     """Why it waits until an operator resumes it, as a sentence without full stop. Empty: it does not."""
@@ -168,6 +184,8 @@ def _doubts(survey: Survey) -> Iterator[str]:
         yield "the cluster has no quorum"
     if cluster.offline:
         yield f"{', '.join(cluster.offline)} offline"
+    if cluster.qdevice_votes and not cluster.qdevice_online:
+        yield "the QDevice is not connected"
     if survey.ha_maintenance:
         yield f"{', '.join(sorted(survey.ha_maintenance))} in HA maintenance"
     for service in survey.ha_services or ():

@@ -4,6 +4,7 @@ from provd.cluster.status.machine import CEPH
 from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
+from provd.domain.cluster.untested import Untested
 from provd.domain.installation.profile import Repositories
 from provd.images.installer_mode import version_of
 from provd.preflight.facts import Facts, listed
@@ -89,11 +90,10 @@ def _kept_or_lost(facts: Facts, evidence: str) -> Check:
         where = f"on {listed(lost)}" if lost else "if they are on the disks that will be erased"
         message = f"{facts.name} runs Ceph: a rebuild would destroy its OSDs {where}."
         return impossible("ceph", message, evidence, REMOVE_FIRST)
-    return blocked(
-        "ceph",
+    return facts.untested(
+        Untested.CEPH,
         f"{facts.name} runs Ceph. provd keeps its OSDs, but this was not tested with OSDs on real disks.",
         evidence,
-        "Have a backup, read “Ceph” in deploy/docs/profile.md, and confirm with the host's name.",
     )
 
 

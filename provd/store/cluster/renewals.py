@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from datetime import datetime
 
 from provd.domain.cluster.renewal import Renewal, Turn, Window
+from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.installation.restore import Restore
@@ -22,14 +23,24 @@ def start(
     at: datetime,
     kind: Kind = Kind.REBUILD,
     restore: Restore = Restore.ESSENTIALS,
+    accept_untested: Sequence[Untested] = (),
 ) -> None:
     """Raises `Conflict` if there is an active one."""
     if (former := latest(db)) is not None and former.active:
         raise Conflict("the cluster is being renewed already")
     cursor = db.execute(
-        "INSERT INTO renewals (started_by, started_at, restart_guests, window, kind, restore)"
-        " VALUES (?, ?, ?, ?, ?, ?)",
-        (started_by, timestamp(at), restart_guests, str(window or ""), kind, restore),
+        "INSERT INTO renewals"
+        " (started_by, started_at, restart_guests, window, kind, restore, accept_untested)"
+        " VALUES (?, ?, ?, ?, ?, ?, ?)",
+        (
+            started_by,
+            timestamp(at),
+            restart_guests,
+            str(window or ""),
+            kind,
+            restore,
+            " ".join(accept_untested),
+        ),
     )
     db.executemany(
         "INSERT INTO renewal_hosts (renewal_id, position, host_id, since_operation)"
@@ -50,6 +61,7 @@ def latest(db: Db) -> Renewal | None:
         restart_guests=bool(row["restart_guests"]),
         window=Window.parse(row["window"]) if row["window"] else None,
         restore=Restore(row["restore"]),
+        accept_untested=tuple(map(Untested, row["accept_untested"].split())),
         paused=row["paused"],
         turns=tuple(_turns(db, row["id"], Kind(row["kind"]))),
     )

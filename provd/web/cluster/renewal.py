@@ -7,6 +7,7 @@ from typing import Annotated, Literal, TypedDict
 from quart import Blueprint, Response, g
 
 from provd.domain.cluster.renewal import Turn, expected_end
+from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind, Outcome
@@ -38,6 +39,7 @@ class RenewalView(TypedDict):
     """Rebuilds start only between these local times of provd."""
     restart_guests: bool
     restore: Restore
+    accept_untested: Sequence[Untested]
     paused: str | None
     """Why it waits until an operator resumes it."""
     hosts: Sequence[RenewedHostView]
@@ -121,6 +123,7 @@ def renewal_view(parts: Parts) -> RenewalView | None:
         "window": str(renewal.window) if renewal.window is not None else None,
         "restart_guests": renewal.restart_guests,
         "restore": renewal.restore,
+        "accept_untested": renewal.accept_untested,
         "paused": renewal.paused or None,
         "hosts": [turn_view(turn) for turn in renewal.turns],
     }

@@ -1,0 +1,10 @@
+"""The parts of a rebuild that need the operator's consent, because they were never run on real disks."""
+
+from enum import StrEnum
+
+
+class Untested(StrEnum):
+    """Each is also the name of the check that asks for the consent."""
+
+    CEPH = "ceph"
+    REPLICATION = "replication"
