@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 
+from provd.images import mirror
 from provd.store import database
 from provd.store.database import Db, Store, open_store
 
@@ -36,6 +37,14 @@ def quick_databases() -> Iterator[None]:
                 migrate(db, to)
 
         patch.setattr(database, "migrate", copy_or_migrate)
+        yield
+
+
+@pytest.fixture(scope="session", autouse=True)
+def no_real_mirror() -> Iterator[None]:
+    """No test contacts Proxmox, even if its configuration names no mirror."""
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(mirror, "PROXMOX", "http://127.0.0.1:0")
         yield
 
 

@@ -17,14 +17,18 @@ PROGRAMS = ("blkid", "busybox", "hdparm", "memtester", "nvme", "smartctl")
 
 
 def write_installer_iso(target: Path) -> None:
+    target.write_bytes(installer_iso("9.2"))
+
+
+def installer_iso(release: str) -> bytes:
     files = {
-        "/.cd-info": INFO.encode(),
+        "/.cd-info": INFO.replace("9.2", release).encode(),
         "/auto-installer-capable": b"",
         "/boot/linux26": _kernel(),
         "/boot/initrd.img": b"an initrd\n",
         f"/proxmox/packages/proxmox-kernel-{KERNEL}-signed_{KERNEL}_amd64.deb": _kernel_package(),
     }
-    target.write_bytes(iso_image(files))
+    return iso_image(files)
 
 
 def write_programs(directory: Path) -> None:

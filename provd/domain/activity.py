@@ -213,6 +213,8 @@ class Event(StrEnum):
     IMAGE_IMPORTED = "image.imported"
     IMAGE_IMPORT_FAILED = "image.import_failed"
     IMAGE_IMPORT_CANCELLED = "image.import_cancelled"
+    IMAGE_DOWNLOAD_FAILED = "image.download_failed"
+    IMAGE_DOWNLOAD_CANCELLED = "image.download_cancelled"
     IMAGE_VERIFIED = "image.verified"
     IMAGE_VERIFY_FAILED = "image.verify_failed"
     IMAGE_VERIFY_CANCELLED = "image.verify_cancelled"

@@ -168,6 +168,10 @@ class Incomplete(OutsideFailed):
     """A step failed and has logged why. The operation continues, and the step can be repeated later."""
 
 
+class DownloadFailed(OutsideFailed):
+    """A web server did not deliver an ISO or its checksum."""
+
+
 class InventoryFailed(OutsideFailed):
     """The inventory request failed. provd retries it, and the operation does not fail."""
 

@@ -1,12 +1,12 @@
-"""Runs imports and checks of images in the background.
+"""Runs downloads, imports and checks of images in the background.
 
-Jobs are kept in memory and stop with the daemon. At the next start, complete uploads are imported again. An
-import from a path resumes when it is started again.
+Jobs are kept in memory and stop with the daemon. At the next start, downloads continue and complete uploads
+are imported again. An import from a path resumes when it is started again.
 """
 
 import logging
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from datetime import datetime
 from enum import StrEnum
 from itertools import count
@@ -18,6 +18,7 @@ from attrs import define, field
 from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound, ProvdError
+from provd.images.fetch import Fetcher, Source
 from provd.images.files import parse_name, parse_sha256
 from provd.images.import_progress import Progress
 from provd.images.library import ImageLibrary
@@ -43,6 +44,7 @@ Afterwards = Callable[[ProvdError | None], Awaitable[None]]
 class JobKind(StrEnum):
     IMPORT = "import"
     VERIFY = "verify"
+    DOWNLOAD = "download"
 
 
 class JobState(StrEnum):
@@ -80,7 +82,10 @@ class ImageJobs:
     def __init__(self, library: ImageLibrary, uploads: Uploads, nursery: trio.Nursery) -> None:
         self.library = library
         self.uploads = uploads
+        self._fetcher = Fetcher(library.directory)
         self._nursery = nursery
+        self._downloads: dict[str, Job] = {}
+        """By SHA-256."""
         self._jobs: dict[int, Job] = {}
         self._ids = count(1)
 
@@ -108,6 +113,36 @@ class ImageJobs:
             )
 
         return self._start(JobKind.IMPORT, path.name, by, work, nothing)
+
+    def start_download(self, source: Source) -> Job:
+        """Download and import a file, unless provd has it. If a job already does, returns that one."""
+        self._downloads = {key: job for key, job in self._downloads.items() if not job.over.is_set()}
+        if source.sha256 in self._downloads:
+            return self._downloads[source.sha256]
+        imported = False
+
+        async def work(progress: Progress) -> Image | Tool:
+            nonlocal imported
+            found = self.library.intact(source.sha256, source.name) or await self.library.import_file(
+                await self._fetcher.fetch(source, progress),
+                source.file_name,
+                by=source.by,
+                sha256=source.sha256,
+                name=source.name,
+                move=True,
+                progress=Progress(),
+            )
+            imported = True
+            if source.make_default and isinstance(found, Image):
+                await self.library.set_default(found.name, source.by)
+            return found
+
+        async def afterwards(error: ProvdError | None) -> None:
+            await self._fetcher.stop(source, keep_data=not imported and not isinstance(error, BadImage))
+
+        job = self._start(JobKind.DOWNLOAD, source.file_name, source.by, work, afterwards)
+        self._downloads[source.sha256] = job
+        return job
 
     def start_verify(self, name: str, by: str) -> Job:
         """Raises `NotFound`."""
@@ -149,10 +184,13 @@ class ImageJobs:
         job.scope.cancel(reason=f"cancelled by {by}")
         await job.over.wait()
 
-    def resume(self) -> None:
+    def resume(self, downloads: Sequence[Source] = ()) -> None:
         for upload in self.uploads.everything():
             if upload.complete:
                 self._start_upload(upload)
+        with suppress(Conflict):
+            for source in downloads:
+                self.start_download(source)
 
     # --- inside ---
 
@@ -187,7 +225,9 @@ class ImageJobs:
     ) -> Job:
         running = [job for job in self._jobs.values() if job.state is JobState.RUNNING]
         if len(running) >= MOST:
-            raise Conflict(f"{MOST} imports and checks are already running. Wait until one finishes")
+            raise Conflict(
+                f"{MOST} downloads, imports and checks are already running. Wait until one finishes"
+            )
         over = [job for job in self._jobs.values() if job.state is not JobState.RUNNING]
         for old in over[: max(0, len(over) - KEPT)]:
             del self._jobs[old.id]
@@ -250,17 +290,20 @@ async def open_image_jobs(config: Config, fleet: Fleet) -> AsyncIterator[ImageJo
     uploads = Uploads(library.directory)
     await library.clean_up()
     await uploads.load()
+    fetcher = Fetcher(library.directory)
+    await fetcher.clean_up()
     for problem in library.problems():
         log.warning("%s", problem)
+    unfinished = await fetcher.unfinished()
     async with trio.open_nursery() as nursery:
         jobs = ImageJobs(library, uploads, nursery)
-        jobs.resume()
-        nursery.start_soon(_clean_up, library)
+        jobs.resume(unfinished)
+        nursery.start_soon(_clean_up, library, fetcher)
         yield jobs
         nursery.cancel_scope.cancel(reason="provd stops")
 
 
-async def _clean_up(library: ImageLibrary) -> None:
+async def _clean_up(library: ImageLibrary, fetcher: Fetcher) -> None:
     try:
         await library.add_missing_drivers()
     except ProvdError as exc:
@@ -269,5 +312,6 @@ async def _clean_up(library: ImageLibrary) -> None:
         await trio.sleep(CLEAN_UP_SECONDS)
         try:
             await library.clean_up()
+            await fetcher.clean_up()
         except ProvdError as exc:
             log.warning("cannot clean up the image directory: %s", exc)

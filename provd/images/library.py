@@ -59,6 +59,11 @@ class ImageLibrary:
     def default(self) -> Image | None:
         return self.fleet.store.read(images.default)
 
+    def intact(self, sha256: str, name: str | None) -> Image | None:
+        """An image from the ISO with this checksum that has all its files, under `name` if it is given."""
+        same = (one for one in self.everything() if one.sha256 == sha256 and name in (None, one.name))
+        return next((one for one in same if not self.files.problem(one)), None)
+
     def problems(self) -> Sequence[str]:
         """Differences between the directory and the database, one sentence each."""
         listed = {image.name for image in self.everything()}

@@ -51,6 +51,7 @@ CHECKS = [
 
 NOT_SENT = {
     "/events": "It does not end.",
+    "/api/images/downloads": "It contacts any URL.",
     "/healthz": "No request is invalid.",
     "/api/hosts/{host_id}/power": "It sends packets to the network.",
 }
