@@ -21,6 +21,7 @@ from attrs import asdict, frozen
 from hypercorn.config import Config
 from hypercorn.trio import serve
 
+from deploy.lab import iso_mirror
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.state import Guest, HaResource, HaRule, Storage, Token
 from deploy.lab.installer_image import write_installer_iso, write_programs
@@ -341,7 +342,7 @@ async def run(
 async def serve_files(
     directory: Path, port: int, *, task_status: trio.TaskStatus[list[str]] = trio.TASK_STATUS_IGNORED
 ) -> None:
-    """Serve `FILES` over HTTP on 127.0.0.1 until cancelled. Reports the URLs."""
+    """Serve `FILES` and the ISO mirror over HTTP on 127.0.0.1 until cancelled. Reports the URLs."""
 
     async def app(scope: Any, receive: Any, send: Any) -> None:
         if scope["type"] == "lifespan":
@@ -349,10 +350,15 @@ async def serve_files(
                 event = (await receive())["type"]
                 await send({"type": f"{event}.complete"})
         name = scope["path"].removeprefix("/")
-        found = name in FILES and scope["method"] in ("GET", "HEAD")
-        content = (directory / name).read_bytes() if found else b"no such file\n"
-        length = (b"content-length", str(len(content)).encode())
-        await send({"type": "http.response.start", "status": 200 if found else 404, "headers": [length]})
+        files = {f"iso/{name}": content for name, content in iso_mirror.files().items()}
+        found = (directory / name).read_bytes() if name in FILES else files.get(name)
+        wanted = dict(scope["headers"]).get(b"range", b"").decode()
+        status, headers, content = iso_mirror.reply(
+            found if scope["method"] in ("GET", "HEAD") else None, wanted
+        )
+        fields = [(key.encode(), value.encode()) for key, value in headers.items()]
+        fields.append((b"content-length", str(len(content)).encode()))
+        await send({"type": "http.response.start", "status": status, "headers": fields})
         await send({"type": "http.response.body", "body": b"" if scope["method"] == "HEAD" else content})
 
     config = Config()
