@@ -15,6 +15,7 @@ import yaml
 from deploy.lab import homelab, operator
 from deploy.lab.cluster import Cluster
 from deploy.lab.homelab import Lab, free_port, prepare, serve_files
+from deploy.lab.machine.firmware import NETWORK, BootOrder
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machines import MACHINES
 from lab.scripted_daemon import scripted_daemon
@@ -200,7 +201,8 @@ async def test_a_running_lab(tmp_path: Path) -> None:
                 assert [one["server_type"] for one in registered] == ["nuc", "gpu-node", "nuc"]
                 assert [one.get("hostname") for one in registered] == [None, None, "pve3"]
                 assert not daemon.of(f"/ipxe/{FIRST.replace(':', '-')}")
-                power = made.directory / "machines" / FIRST.replace(":", "-") / "root/run/initctl"
+                first = made.directory / "machines" / FIRST.replace(":", "-")
+                power = first / "root/run/initctl"
                 for times in (1, 2, 3):
                     daemon.armed = True
                     daemon.hosts[FIRST] = "pxe_ready"
@@ -209,6 +211,8 @@ async def test_a_running_lab(tmp_path: Path) -> None:
                         await read_until(f"{FIRST}  was told to reboot")
                     await daemon.wait_for("/api/hosts/1/installed", times)
                     await read_until(f"{FIRST}  has completed its start")
+                    # provd's first-boot script does this, and the scripted one does not.
+                    BootOrder(first / "efivars").put_first(NETWORK)
                     seen = len(daemon.of("/api/hosts"))
                     await daemon.wait_for("/api/hosts", seen + operator.RESTART_CHECKS + 3)
                     # One network boot each time, although the host is still said to be pxe_ready.

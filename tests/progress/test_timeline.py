@@ -5,10 +5,9 @@ import pytest
 from provd.domain.hosts import Discovery
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
 from provd.domain.machines.machine_contacts import Hop
-from provd.domain.operations import Stage
 from provd.domain.text.untrusted_json import one_line
 from provd.progress.lateness import FIRST_START
-from provd.progress.timeline import DEPARTURE, MILESTONES, Setting, expected_after
+from provd.progress.timeline import MILESTONES, Setting, expected_after
 from provd.store.host_changes import MESSAGE_LIMIT
 
 ORDER = list(Hop)
@@ -23,7 +22,6 @@ def test_every_state_of_an_operation_is_a_milestone() -> None:
     """In the order of the lifecycle, each leads to the next."""
     assert set(MILESTONES) == set(State) - SETTLED
     assert [milestone.next for milestone in MILESTONES.values()] == list(REBUILD_STATES[1:])
-    assert set(DEPARTURE) == set(Stage)
 
 
 @pytest.mark.parametrize("hop", ORDER[: ORDER.index(Hop.ANSWER)])

@@ -6,6 +6,7 @@ from pathlib import Path
 
 import trio
 
+from deploy.lab.cluster.locked_file import exclusive
 from deploy.lab.cluster.machine import Machine as PveRoot
 from deploy.lab.machine.machine import Phase
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
@@ -17,15 +18,18 @@ WHOLE = {"pve1": True, "pve2": True, "pve3": True}
 FIVE = WHOLE | {"pve4": True, "pve5": True}
 
 
-def exactly(world: World, states: dict[str, bool], *, version: int) -> None:
-    """The cluster has these members, `version` changes of its configuration, and no lock is held."""
+def exactly(world: World, states: dict[str, bool], *, version: int, kept: tuple[str, ...] = ()) -> None:
+    """The cluster has these members, `version` changes of its configuration, and no lock is held.
+
+    Only the nodes in `kept` have a directory without being a member.
+    """
     state = world.cluster.read()
     assert world.member_states() == states
     assert state.config_version == version
     assert state.expected_votes == len(states)
     assert state.quorate
     assert len({node.nodeid for node in state.nodes.values()}) == len(states)
-    assert sorted(path.name for path in (world.cluster.pve / "nodes").iterdir()) == sorted(states)
+    assert sorted(path.name for path in (world.cluster.pve / "nodes").iterdir()) == sorted([*states, *kept])
     assert world.rows("SELECT * FROM locks") == []
 
 
@@ -63,13 +67,11 @@ async def test_other_members_go_down_before_the_node_is_removed(tmp_path: Path) 
     """It stays a member while its vote is needed. provd removes it through any member that it can reach."""
     async with cluster_with(tmp_path, 5, members=4) as (world, [machine], [host]):
         version = world.cluster.read().config_version
-        assert machine.sshd_pid
-        os.kill(machine.sshd_pid, signal.SIGSTOP)  # provd does not get in yet
-        operation = await world.rebuild(host)
-        await world.until(host, "pxe_ready")
-        await world.member_down("pve3")
-        await world.member_down("pve4")
-        os.kill(machine.sshd_pid, signal.SIGCONT)
+        with exclusive(PveRoot(machine.root).document):  # its services cannot be disabled yet
+            operation = await world.rebuild(host)
+            await world.until(host, "pxe_ready")
+            await world.member_down("pve3")
+            await world.member_down("pve4")
         await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "bring pve3, pve4 back")
         assert world.cluster.read().quorate
         world.set_faults(lock_busy=True)
@@ -150,7 +152,8 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
         cancelled.set()
         with trio.fail_after(TIMEOUT):
             await machine.wait_phase(Phase.IDLE)
-        exactly(world, {"pve1": True, "pve2": True}, version=version + 1)
+        exactly(world, {"pve1": True, "pve2": True}, version=version + 1, kept=("pve3",))
+        assert [path.name for path in (world.cluster.pve / "nodes/pve3").iterdir()] == ["host.fw"]
         assert (await world.host(host))["state"] == "failed"
         assert (machine.wipes(), never_below_quorum(world)) == (0, True)
         assert not PveRoot(machine.root).read().corosync
