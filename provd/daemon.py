@@ -5,15 +5,16 @@ import logging
 import os
 import resource
 import signal
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, nullcontext
 from datetime import datetime
 from functools import partial
 from importlib import import_module
 from pathlib import Path
+from socket import socket
 
 import trio
-from attrs import evolve
+from attrs import evolve, frozen
 
 from provd.cluster.credentials.files import credentials_dir
 from provd.config.provisioning import Config, read_credential
@@ -36,10 +37,20 @@ from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.web.http import first_access, image_server, server
 from provd.web.http.tls import https_context, own_certificate
+from provd.web.service.running import what_runs
 from provd.web.service.status import watch_health
 from provd.wiring import open_parts
 
 log = logging.getLogger("provd")
+
+
+@frozen
+class Listeners:
+    """They stay open while the parts are built again, so clients wait. Servers get copies to close."""
+
+    web: Sequence[socket]
+    images: socket
+    commands: socket
 
 
 async def run(config: Config, environ: Mapping[str, str] = os.environ) -> None:
@@ -47,57 +58,72 @@ async def run(config: Config, environ: Mapping[str, str] = os.environ) -> None:
     # Every connection and transfer needs a file descriptor. The usual soft limit is 1024.
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
-    if config.pxe.enabled:  # The first DHCP reply must not block the event loop.
-        await trio.to_thread.run_sync(import_module, "provd.netboot.dhcp.scapy_layers")
     with (
         sole_daemon(config.paths.state_dir),
-        closing(server.listen(config.server.listen)) as socket,
+        closing(server.listen(config.server.listen)) as web_socket,
         closing(server.listen(config.server.image_listen)) as image_socket,
         closing(server.listen(config.https.listen)) if config.https.listen else nullcontext() as https_socket,
         local_socket.listen(local_socket.socket_path(config.paths.state_dir, environ)) as command_socket,
     ):
-        tls = https_context(config) if config.https.enabled else None
-        if tls is not None:
-            fingerprint = certificate.fingerprint(served_certificate(config).read_bytes())
-            config = evolve(config, certificate_fingerprint=fingerprint)
-        async with open_parts(config, environ) as parts, trio.open_nursery() as services:
-            trio.lowlevel.add_instrument(parts.loop_delay)
-            await services.start(stop_on_signal, services.cancel_scope, parts)
-            await services.start(parts.server_types.watch, lambda: report_server_types(parts))
-            await first_access.accept_environment_token(parts.fleet, environ)
-
-            # Before any machine can ask what to boot.
-            await services.start(resume_operations, parts, RunMarker(runtime_dir(environ), parts.store))
-
-            services.start_soon(parts.fleet.serve)
-            services.start_soon(until_available, "the boot trail", parts.trail.serve)
-            services.start_soon(until_available, "the reset of hanging machines", parts.network_start.watch)
-            files = ServedFiles(parts.installer_access, parts.tool_starter.tool_access, parts.image_samples)
-            await services.start(image_server.serve, files, parts.downloads, [image_socket])
-            if config.pxe.enabled:
-                services.start_soon(until_available, "the search for shim", parts.shim_finder.serve)
-                await services.start(boot_servers.serve, config, parts.boot, parts.boot_policy)
-            services.start_soon(deliver_to_inventory, parts, environ)
-            services.start_soon(until_available, "the cluster watch", parts.cluster_monitor.serve)
-            services.start_soon(parts.notifier.serve)
-            member_hardware = MemberHardware(parts.fleet, parts.cluster_connection)
-            services.start_soon(until_available, "the hardware check", member_hardware.serve)
-            watch = partial(certificates.serve, parts.fleet, parts.cluster_monitor, https_expiry(config))
-            services.start_soon(until_available, "the certificate check", watch)
-            app = create_app(parts)
-            sockets = [socket, https_socket] if https_socket is not None else [socket]
-            await services.start(partial(server.serve, tls=tls), app, sockets)
-            await services.start(server.serve, app, [command_socket])
-            log.info("listening on %s, web interface at %s", config.server.listen, config.dashboard_url)
-
-            services.start_soon(systemd.feed_watchdog, systemd.watchdog_interval(environ))
-            services.start_soon(prune, parts)
-            sign_in = partial(first_access.log_sign_in_links, config, parts.store)
-            services.start_soon(until_available, "the sign-in link", sign_in)
-            services.start_soon(parts.background_checks.watch)
-            services.start_soon(until_available, "the health check", partial(watch_health, parts))
-            systemd.notify("READY=1")
+        listeners = Listeners(
+            [web_socket, https_socket] if https_socket else [web_socket], image_socket, command_socket
+        )
+        while (changed := await run_parts(config, environ, listeners)) is not None:
+            config = changed
     log.info("stopped; running operations resume at the next start")
+
+
+async def run_parts(config: Config, environ: Mapping[str, str], listeners: Listeners) -> Config | None:
+    """Serve until a signal stops provd, or return the configuration for which the parts are built again."""
+    changed = None
+    if config.pxe.enabled:  # The first DHCP reply must not block the event loop.
+        await trio.to_thread.run_sync(import_module, "provd.netboot.dhcp.scapy_layers")
+    tls = https_context(config) if config.https.enabled else None
+    if tls is not None:
+        fingerprint = certificate.fingerprint(served_certificate(config).read_bytes())
+        config = evolve(config, certificate_fingerprint=fingerprint)
+    async with open_parts(config, environ) as parts, trio.open_nursery() as services:
+        trio.lowlevel.add_instrument(parts.loop_delay)
+        await services.start(stop_on_signal, services.cancel_scope, parts)
+        await services.start(parts.server_types.watch, lambda: report_server_types(parts))
+        await first_access.accept_environment_token(parts.fleet, environ)
+
+        # Before any machine can ask what to boot.
+        await services.start(resume_operations, parts, RunMarker(runtime_dir(environ), parts.store))
+
+        services.start_soon(parts.fleet.serve)
+        services.start_soon(until_available, "the boot trail", parts.trail.serve)
+        services.start_soon(until_available, "the reset of hanging machines", parts.network_start.watch)
+        files = ServedFiles(parts.installer_access, parts.tool_starter.tool_access, parts.image_samples)
+        await services.start(image_server.serve, files, parts.downloads, [listeners.images.dup()])
+        if config.pxe.enabled:
+            services.start_soon(until_available, "the search for shim", parts.shim_finder.serve)
+            await services.start(boot_servers.serve, config, parts.boot, parts.boot_policy)
+        services.start_soon(deliver_to_inventory, parts, environ)
+        services.start_soon(until_available, "the cluster watch", parts.cluster_monitor.serve)
+        services.start_soon(parts.notifier.serve)
+        member_hardware = MemberHardware(parts.fleet, parts.cluster_connection)
+        services.start_soon(until_available, "the hardware check", member_hardware.serve)
+        watch = partial(certificates.serve, parts.fleet, parts.cluster_monitor, https_expiry(config))
+        services.start_soon(until_available, "the certificate check", watch)
+        app = create_app(parts)
+        await services.start(partial(server.serve, tls=tls), app, [one.dup() for one in listeners.web])
+        await services.start(server.serve, app, [listeners.commands.dup()])
+        log.info("listening on %s, web interface at %s", config.server.listen, config.dashboard_url)
+
+        services.start_soon(systemd.feed_watchdog, systemd.watchdog_interval(environ))
+        services.start_soon(prune, parts)
+        sign_in = partial(first_access.log_sign_in_links, config, parts.store)
+        services.start_soon(until_available, "the sign-in link", sign_in)
+        services.start_soon(parts.background_checks.watch)
+        services.start_soon(until_available, "the health check", partial(watch_health, parts))
+        systemd.notify("READY=1")
+        changed = await parts.settings.wait_until_due(partial(what_runs, parts))
+        await trio.lowlevel.checkpoint_if_cancelled()  # A signal to stop wins.
+        log.info("applying the changed settings: %s", ", ".join(parts.settings.pending))
+        trio.lowlevel.remove_instrument(parts.loop_delay)
+        services.cancel_scope.cancel(reason="the settings changed")
+    return changed
 
 
 def served_certificate(config: Config) -> Path:

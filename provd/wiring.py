@@ -25,7 +25,6 @@ from provd.cluster.ssh.temporary_key import TemporaryKeys
 from provd.cluster.status.member_machines import MemberMachines
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.config.provisioning import Config, read_credential
-from provd.config.server_types import ServerTypes
 from provd.doctor.background import BackgroundChecks
 from provd.doctor.doctor import Doctor
 from provd.doctor.sealed_values import SealedValues
@@ -82,6 +81,8 @@ from provd.profile.old_system import OldSystem
 from provd.progress.boot_trail import BootTrail
 from provd.progress.deadlines import HostDeadlines
 from provd.progress.usual_times import UsualTimes
+from provd.settings.layers import open_server_types
+from provd.settings.settings import Settings
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import open_store
 from provd.store.host_changes import Fleet
@@ -99,7 +100,7 @@ WRITE_SECONDS = 5.0
 @asynccontextmanager
 async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterator[Parts]:
     credentials = credentials_dir(environ)
-    server_types = ServerTypes(config.paths.server_types)
+    server_types = open_server_types(config)
     boot = boot_servers.open_network_boot(config)
     cluster = read_cluster_credentials(config.credentials, credentials)
     free_reserve(config.paths.state_dir)
@@ -108,6 +109,9 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         seal = Seal(load_master_key(config.paths.state_dir, credentials))
         change_signal = ChangeSignal()
         fleet = Fleet(store, change_signal)
+        notifier = Notifier(fleet, read_targets(config, credentials), config.dashboard_url)
+        settings = Settings(config, server_types, fleet, seal, notifier, environ)
+        await settings.add_default_type()
         access = ClusterAccess(config, server_types, cluster, store, seal)
         access.check()
         passwords = ClusterPasswords(access)
@@ -228,6 +232,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             )
             yield Parts(
                 config=config,
+                settings=settings,
                 server_types=server_types,
                 store=store,
                 change_signal=change_signal,
@@ -304,7 +309,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     loader_url=lambda: f"{boot.base_url(config.server)}/boot" if boot.address else "",
                 ),
                 loop_delay=LoopDelay(),
-                notifier=Notifier(fleet, read_targets(config, credentials), config.dashboard_url),
+                notifier=notifier,
             )
         with trio.move_on_after(WRITE_SECONDS):
             await trail.discovered_machines.write()
@@ -343,4 +348,4 @@ async def remove_from_inventory(config: Config, environ: Mapping[str, str], host
 
 
 def database_path(config: Config) -> Path:
-    return config.paths.state_dir / "provd.db"
+    return config.paths.database

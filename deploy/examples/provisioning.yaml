@@ -58,6 +58,8 @@ proxmox:
   # Another web server with vmlinuz, initrd.img and proxmox.iso. Default: the images imported into provd.
   #installer_url: ""
   #api_port: 8006
+  # A web directory with the ISOs and their SHA256SUMS. Default: the one of Proxmox.
+  #iso_mirror: ""
   # Put a member into HA maintenance before a rebuild, so that HA migrates its guests first.
   #drain: false
 

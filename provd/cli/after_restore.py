@@ -7,20 +7,20 @@ from pathlib import Path
 from provd.cli.offline import check_config, open_state
 from provd.cluster.access import ClusterAccess
 from provd.cluster.credentials.files import credentials_dir, read_cluster_credentials
-from provd.config.provisioning import Config, load_config
-from provd.config.server_types import ServerTypes
+from provd.config.provisioning import Config
 from provd.doctor.sealed_values import SealedValues
 from provd.domain.checks import Result
 from provd.domain.errors import ConfigError
 from provd.images.files import IMPORT_AGAIN, ImageFiles
+from provd.settings.layers import load_settings, open_server_types
 from provd.store import hosts, images
 from provd.store.database import Store
 from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME, Seal, load_master_key
 
 
-def find_missing(file: Path) -> list[str]:
+def find_missing(file: Path | None) -> list[str]:
     """Each thing that is missing, with what to do. `file` is the configuration."""
-    config = load_config(file, os.environ)
+    config = load_settings(file, os.environ)
     with open_state(config) as store:
         missing = list(_images(config, store))
         for find in (_server_types, _sealing_key):
@@ -44,7 +44,7 @@ def _images(config: Config, store: Store) -> Iterator[str]:
 
 def _server_types(config: Config, store: Store) -> Iterator[str]:
     used = {host.server_type for host in store.read(hosts.everyone)}
-    if unknown := sorted(used - ServerTypes(config.paths.server_types).current.keys()):
+    if unknown := sorted(used - open_server_types(config).current.keys()):
         yield f"the server types {', '.join(unknown)}. Restore {config.paths.server_types}."
 
 
@@ -53,8 +53,9 @@ def _sealing_key(config: Config, store: Store) -> Iterator[str]:
     if not path.exists() and not (credentials is not None and (credentials / CREDENTIAL_NAME).exists()):
         yield (
             f"the sealing key {path}. Copy it there before you start provd, unless it is a systemd "
-            "credential. Without it, provd cannot read power passwords, saved settings, the keys of running "
-            "rebuilds, or its access to a cluster that it created."
+            "credential. Without it, provd cannot read the root password for new hosts, notification "
+            "targets, power passwords, saved settings, the keys of running rebuilds, "
+            "or its access to a cluster that it created."
         )
         return
     seal = Seal(load_master_key(config.paths.state_dir, credentials))
@@ -62,4 +63,4 @@ def _sealing_key(config: Config, store: Store) -> Iterator[str]:
     if check.result is not Result.OK:
         yield f"the sealing key of the backup. {check.message} {check.advice}"
     cluster = read_cluster_credentials(config.credentials, credentials)
-    ClusterAccess(config, ServerTypes(config.paths.server_types), cluster, store, seal).check()
+    ClusterAccess(config, open_server_types(config), cluster, store, seal).check()

@@ -50,8 +50,9 @@ class Client:
         return client
 
     @property
-    def config_file(self) -> Path:
-        return self._config or DEFAULT_CONFIG
+    def config_file(self) -> Path | None:
+        """None: the default file, which need not exist."""
+        return self._config
 
     # --- where provd is ---
 
@@ -80,11 +81,11 @@ class Client:
         """On this machine."""
         if self._server:
             return Path(self._server)
-        if self.config_file == DEFAULT_CONFIG and not os.environ.get("RUNTIME_DIRECTORY"):
+        if self.config_file in (None, DEFAULT_CONFIG) and not os.environ.get("RUNTIME_DIRECTORY"):
             return SERVICE
-        from provd.config.provisioning import load_config
+        from provd.settings.layers import load_file
 
-        return socket_path(load_config(self.config_file, os.environ).paths.state_dir, os.environ)
+        return socket_path(load_file(self.config_file, os.environ).paths.state_dir, os.environ)
 
     @property
     def place(self) -> str:

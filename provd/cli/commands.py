@@ -93,7 +93,7 @@ def serve(client: Client) -> None:
     # Only after global options. Otherwise `main` runs it without importing this module.
     from provd.cli.serve import serve
 
-    raise click.exceptions.Exit(serve(["--config", str(client.config_file)]))
+    raise click.exceptions.Exit(serve(["--config", str(client.config_file)] if client.config_file else []))
 
 
 @click.command()

@@ -18,8 +18,7 @@ import attrs
 import trio
 
 from provd.cluster.credentials.files import credentials_dir, read_cluster_credentials
-from provd.config.provisioning import Config, describe, load_config, read_credential
-from provd.config.server_types import load_server_types
+from provd.config.provisioning import Config, describe, read_credential
 from provd.daemon import sole_daemon
 from provd.doctor.checks import examine
 from provd.doctor.doctor import router_snippets
@@ -30,6 +29,7 @@ from provd.domain.roles import Role
 from provd.images.import_progress import Progress
 from provd.images.library import ImageLibrary
 from provd.notifications.notifier import read_targets
+from provd.settings.layers import load_settings, open_server_types
 from provd.store.auth import User
 from provd.store.backup import back_up
 from provd.store.change_signal import ChangeSignal
@@ -83,26 +83,26 @@ def open_state(config: Config) -> Iterator[Store]:
         yield store
 
 
-def check_config(file: Path) -> str:
+def check_config(file: Path | None) -> str:
     """The active settings. Raises `ConfigError` with all mistakes."""
-    config = load_config(file, os.environ)
-    credentials = credentials_dir(os.environ)
+    config = load_settings(file, os.environ)
+    credentials, has_file = credentials_dir(os.environ), config.source.exists()
     with as_owner(config.paths.state_dir):
-        if not os.access(file, os.R_OK, effective_ids=True):
-            raise ConfigError(f"provd's user cannot read {file}")
+        if has_file and not os.access(config.source, os.R_OK, effective_ids=True):
+            raise ConfigError(f"provd's user cannot read {config.source}")
         read_cluster_credentials(config.credentials, credentials)
         read_credential(config.credentials.infrastructure_token_file, "infrastructure-token", credentials)
         read_targets(config, credentials)
         if config.https.certificate_file is not None:
             https_context(config)
-        types = load_server_types(config.paths.server_types)
+        types = open_server_types(config).current
     names = ", ".join(sorted(types))
     return f"{describe(config)}\n{config.paths.server_types}: {len(types)} server types: {names}"
 
 
-def examine_network(file: Path, listening: float | None) -> Json:
+def examine_network(file: Path | None, listening: float | None) -> Json:
     """`listening`: seconds to wait for replies; None: send nothing."""
-    config = load_config(file, os.environ)
+    config = load_settings(file, os.environ)
     credentials = credentials_dir(os.environ)
     with as_owner(config.paths.state_dir):  # root can read all files, but provd cannot
         readable = list(check_credentials(config.credentials, credentials))
@@ -111,14 +111,14 @@ def examine_network(file: Path, listening: float | None) -> Json:
     return {"healthy": healthy(checks), "checks": checks_view(checks)}
 
 
-def list_routers(file: Path) -> list[Json]:
-    return [attrs.asdict(snippet) for snippet in router_snippets(load_config(file, os.environ))]
+def list_routers(file: Path | None) -> list[Json]:
+    return [attrs.asdict(snippet) for snippet in router_snippets(load_settings(file, os.environ))]
 
 
 def import_image(
-    file: Path, iso: Path, sha256: str | None, name: str | None, make_default: bool, progress: Progress
+    file: Path | None, iso: Path, sha256: str | None, name: str | None, make_default: bool, progress: Progress
 ) -> Json:
-    config = load_config(file, os.environ)
+    config = load_settings(file, os.environ)
     with open_state(config) as store:
         if not os.access(iso, os.R_OK, effective_ids=True):
             raise Refused(f"provd's user cannot read {iso}. Start provd first, to upload the file")
@@ -135,8 +135,8 @@ def import_image(
         return dict(image_view(trio.run(work)))
 
 
-def create_sign_in_link(file: Path, user: str, role: Role) -> Json:
-    config = load_config(file, os.environ)
+def create_sign_in_link(file: Path | None, user: str, role: Role) -> Json:
+    config = load_settings(file, os.environ)
     with open_state(config) as store:
         link = trio.run(
             partial(auth.create_sign_in_link, store, config.dashboard_url, user=User(name=user, role=role))
@@ -144,8 +144,8 @@ def create_sign_in_link(file: Path, user: str, role: Role) -> Json:
         return {"url": link.reveal(), "fingerprint": fingerprint_to_compare(config)}
 
 
-def save_backup(file: Path, target: IO[bytes]) -> None:
-    config = load_config(file, os.environ)
+def save_backup(file: Path | None, target: IO[bytes]) -> None:
+    config = load_settings(file, os.environ)
     if not database_path(config).exists():
         raise NotFound(f"there is no database {database_path(config)} yet")
     copy = config.paths.state_dir / "provd.copy.db"
@@ -164,9 +164,9 @@ def check_before_copy(source: BufferedReader, header: bytes) -> None:
         raise StoreError(f"cannot restore {source.name}: it is not a database of provd")
 
 
-def restore_backup(file: Path, backup: Path) -> tuple[Path | None, list[str]]:
+def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[str]]:
     """Returns where the replaced database is, if there was one, and the paused operations."""
-    config = load_config(file, os.environ)
+    config = load_settings(file, os.environ)
     state_dir = config.paths.state_dir
     with ExitStack() as stack:
         # Opened as root, because provd's user may not be able to read them.

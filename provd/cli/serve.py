@@ -10,11 +10,11 @@ import trio
 
 from provd import daemon
 from provd.cli.offline import owner_of
-from provd.config.provisioning import load_config
+from provd.config.provisioning import DEFAULT_CONFIG
 from provd.domain.errors import ConfigError, ProvdError, Refused, StoreDamaged, leaves_of
+from provd.settings.layers import load_settings
 from provd.system import journal, systemd
 
-DEFAULT_CONFIG = Path("/etc/provd/provisioning.yaml")
 EXIT_FAILED = 1
 EXIT_CONFIG = 2
 """The configuration or the database needs a correction, so that systemd does not restart the daemon."""
@@ -25,14 +25,14 @@ def serve(arguments: Sequence[str]) -> int:
     parser.add_argument(
         "--config",
         type=Path,
-        default=os.environ.get("PROVD_CONFIG", DEFAULT_CONFIG),
+        default=os.environ.get("PROVD_CONFIG") or None,
         metavar="FILE",
-        help=f"default: {DEFAULT_CONFIG}",
+        help=f"default: {DEFAULT_CONFIG}, if it exists",
     )
     options = parser.parse_args(arguments)
     errors: Sequence[Exception] = ()
     try:
-        config = load_config(options.config, os.environ)
+        config = load_settings(options.config, os.environ)
         if (owner := owner_of(config.paths.state_dir)) is not None:
             raise Refused(
                 f"{config.paths.state_dir} belongs to {owner.pw_name}, who could not open files created by "

@@ -15,7 +15,7 @@ from urllib.parse import urlsplit
 
 import attrs
 import yaml
-from attrs import evolve, field, frozen
+from attrs import define, evolve, field, frozen
 
 from provd.config.deadlines import DEADLINE_STATES, Deadlines
 from provd.config.fields import (
@@ -52,6 +52,8 @@ from provd.domain.text.input_parser import NOT_A_KEY
 from provd.domain.text.printable import printable
 from provd.domain.text.secrets import Secret
 from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, read_file, why
+
+DEFAULT_CONFIG = Path("/etc/provd/provisioning.yaml")
 
 
 @frozen(kw_only=True)
@@ -170,6 +172,8 @@ class ProxmoxSection:
     installer_url: WebUrl = ""
     """Another web server that has vmlinuz, initrd.img and proxmox.iso. Empty: provd's own images."""
     api_port: Port = 8006
+    iso_mirror: WebUrl = ""
+    """A web directory with the ISOs and their SHA256SUMS. Empty: the one of Proxmox."""
 
     def validation_errors(self) -> Iterator[Problem]:
         if self.existing_node is not None and not self.join_fingerprint:
@@ -180,7 +184,8 @@ class ProxmoxSection:
 
 @frozen(kw_only=True)
 class CredentialsSection:
-    root_password_hash: Annotated[Secret, install_plan.parse_root_password_hash]
+    root_password_hash: Annotated[Secret, install_plan.parse_root_password_hash] | None = None
+    """None: rebuilds are blocked."""
     cluster_password_file: Path | None = None
     cluster_token_file: Path | None = None
     """A read-only API token, USER@REALM!ID=SECRET, with Sys.Audit and VM.Audit on /."""
@@ -227,6 +232,10 @@ class PathsSection:
     def images_dir(self) -> Path:
         return self.state_dir / "images"
 
+    @property
+    def database(self) -> Path:
+        return self.state_dir / "provd.db"
+
 
 class NewMachines(StrEnum):
     """What a machine needs before it joins the cluster, unless it is known."""
@@ -237,13 +246,16 @@ class NewMachines(StrEnum):
     """Nothing, for closed labs."""
 
 
-@frozen(kw_only=True)
+@define(kw_only=True)
 class Config:
+    """`Settings` replaces `install`, `credentials`, `identity` and `notify` while the daemon runs. Read
+    them when they are needed, and keep no copy."""
+
     server: ServerSection
     https: HttpsSection = field(factory=HttpsSection)
     pxe: PxeSection = field(factory=PxeSection)
     proxmox: ProxmoxSection = field(factory=ProxmoxSection)
-    credentials: CredentialsSection
+    credentials: CredentialsSection = field(factory=CredentialsSection)
     infrastructure: InfrastructureSection = field(factory=InfrastructureSection)
     install: InstallSection = field(factory=InstallSection)
     notify: Mapping[Annotated[str, target_name], NotifyTarget] = MappingProxyType({})
@@ -254,6 +266,11 @@ class Config:
     source: Annotated[Path, NOT_A_KEY] = Path()
     certificate_fingerprint: Annotated[str, NOT_A_KEY] = ""
     """SHA-256 of the certificate at `server.listen`, which the daemon sets. Empty: no HTTPS."""
+    document: Annotated[Document | None, NOT_A_KEY] = field(default=None, eq=False, repr=False)
+    stored: Annotated[Mapping[str, object], NOT_A_KEY] = field(factory=dict, eq=False, repr=False)
+    """The stored settings that it was built from."""
+    network_confirmed: Annotated[bool, NOT_A_KEY] = True
+    """False: nobody has decided about network boot yet, so it is off."""
 
     @property
     def dashboard_url(self) -> str:
@@ -266,14 +283,18 @@ class Config:
 
 
 def load_config(path: Path, environ: Mapping[str, str]) -> Config:
-    """Read provisioning.yaml. Raises `ConfigError` with a line for every problem.
+    """Read a complete provisioning.yaml alone. Raises `ConfigError` with a line for every problem."""
+    document = Document(path)
+    return resolve(document.parse(Config), document, environ)
+
+
+def resolve(config: Config, document: Document, environ: Mapping[str, str]) -> Config:
+    """Make paths absolute, and fill in the defaults that depend on other keys.
 
     $STATE_DIRECTORY, which systemd sets (systemd.exec(5)), overrides the default state directory, but not
     the file.
     """
-    document = Document(path)
-    config = document.parse(Config)
-    here = path.absolute().parent
+    here = document.source.absolute().parent
     state_dir = config.paths.state_dir
     if environ.get("STATE_DIRECTORY") and ("paths", "state_dir") not in document.lines:
         state_dir = Path(environ["STATE_DIRECTORY"].partition(":")[0])
@@ -299,9 +320,8 @@ def load_config(path: Path, environ: Mapping[str, str]) -> Config:
         key_file=https.key_file and here / https.key_file,
     )
     notify = {name: target.relative_to(here) for name, target in config.notify.items()}
-    return evolve(
-        config, server=server, https=https, paths=paths, credentials=credentials, notify=notify, source=path
-    )
+    config = evolve(config, server=server, https=https, paths=paths, credentials=credentials, notify=notify)
+    return evolve(config, source=document.source, document=document)
 
 
 def https_url(server: ServerSection, https: HttpsSection) -> str:

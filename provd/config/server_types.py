@@ -14,7 +14,8 @@ from attrs import evolve, frozen
 
 from provd.config.deadlines import DeadlineOverrides
 from provd.config.fields import Country, Disk, Domain, Filesystem, Keyboard, Mailto, Raid, Timezone
-from provd.config.yaml_file import Document
+from provd.config.yaml_file import PARSER, Document
+from provd.config.yaml_types import typed
 from provd.domain.errors import ConfigError, Invalid, Problem
 from provd.domain.hosts import AddressPool, Host, Membership, parse_hostname
 from provd.domain.installation import install_plan
@@ -30,8 +31,11 @@ from provd.domain.installation.disk_options import (
 from provd.domain.installation.products import Product
 from provd.domain.installation.profile import NO_PROFILE, KernelArgument, Profile
 from provd.domain.machines.power import PowerDriver
+from provd.domain.text import input_parser
 from provd.domain.text.input_parser import NOT_A_KEY
 from provd.domain.text.printable import Prose
+from provd.domain.text.secrets import Secret
+from provd.system.small_files import is_missing
 
 CHECK_SECONDS = 0.5
 """Polling is cheaper than a package and a thread for inotify."""
@@ -106,14 +110,35 @@ class ServerType:
                 yield (key,), f"is not for {self.filesystem}"
         if self.profile != NO_PROFILE and self.product is not Product.PVE:
             yield ("profile",), f"is for {Product.PVE.label} only, not for {self.product.label}"
-        for number, driver in enumerate(self.power):
-            if driver.password is not None:
-                yield ("power", number, "password"), "must not be in this file: use password_file"
 
 
 @frozen
-class ServerTypesFile:
+class TypesByKey:
     server_types: Mapping[Annotated[str, parse_type_key], ServerType]
+
+
+@frozen
+class ServerTypesFile(TypesByKey):
+    def validation_errors(self) -> Iterator[Problem]:
+        for key, server_type in self.server_types.items():
+            for number, driver in enumerate(server_type.power):
+                if driver.password is not None:
+                    path = ("server_types", key, "power", number, "password")
+                    yield path, "must not be in this file: use password_file"
+
+
+def parse_server_types(values: Mapping[str, object]) -> Mapping[str, ServerType]:
+    """Stored server types. Raises `InputErrors`.
+
+    Each power driver gets a password, if only an empty one, so that none uses a systemd credential.
+    """
+    types = input_parser.parse(TypesByKey, typed({"server_types": values}, TypesByKey), PARSER).server_types
+    return {
+        key: evolve(
+            one, key=key, power=tuple(evolve(it, password=it.password or Secret("")) for it in one.power)
+        )
+        for key, one in types.items()
+    }
 
 
 def load_server_types(path: Path) -> Mapping[str, ServerType]:
@@ -125,12 +150,28 @@ def load_server_types(path: Path) -> Mapping[str, ServerType]:
 class ServerTypes:
     """The active server types, and what is wrong with the file if it is invalid."""
 
-    def __init__(self, path: Path) -> None:
-        """Raises `ConfigError` if the file is invalid at the start."""
+    def __init__(self, path: Path, *, optional: bool = False) -> None:
+        """Raises `ConfigError` if the file is invalid at the start. An `optional` one can be missing."""
         self.path = path
-        self._loaded = self._version()
-        self.current = load_server_types(path)
+        self.from_file: Mapping[str, ServerType] = {}
+        self.current: Mapping[str, ServerType] = {}
+        """Those of the file, and the stored ones with other keys."""
         self.problem: str | None = None
+        self._optional = optional
+        self._stored: Mapping[str, ServerType] = {}
+        self._load()
+
+    def use_stored(self, stored: Mapping[str, ServerType]) -> None:
+        self._stored = stored
+        others = {key: one for key, one in stored.items() if key not in self.from_file}
+        self.current = MappingProxyType({**self.from_file, **others})
+
+    def _load(self) -> None:
+        self._loaded = self._version()
+        # A file that disappears is a problem, and its types stay.
+        if self.from_file or not self._optional or not is_missing(self.path):
+            self.from_file = load_server_types(self.path)
+            self.use_stored(self._stored)
 
     def of(self, host: Host) -> ServerType | None:
         """None: it was removed from the file."""
@@ -151,9 +192,8 @@ class ServerTypes:
 
     def reload(self) -> bool:
         """Read the file now. Returns whether it is valid; if not, the active types stay."""
-        self._loaded = self._version()
         try:
-            self.current = load_server_types(self.path)
+            self._load()
         except ConfigError as exc:
             self.problem = str(exc)
         else:
@@ -166,11 +206,11 @@ class ServerTypes:
         *,
         task_status: trio.TaskStatus[None] = trio.TASK_STATUS_IGNORED,
     ) -> None:
-        """Reload whenever the file changes, and call `on_change` when `current` or `problem` changed.
+        """Reload whenever the file changes, and call `on_change` when its types or `problem` changed.
 
         Runs until cancelled. Changes by `reload` are reported too.
         """
-        reported, seen = (self.current, self.problem), self._loaded
+        reported, seen = (self.from_file, self.problem), self._loaded
         task_status.started()
         while True:
             version = self._version()
@@ -178,8 +218,8 @@ class ServerTypes:
             if version == seen != self._loaded:
                 self.reload()
             seen = version
-            if reported != (self.current, self.problem):
-                reported = (self.current, self.problem)
+            if reported != (self.from_file, self.problem):
+                reported = (self.from_file, self.problem)
                 await on_change()
             await trio.sleep(CHECK_SECONDS)
 

@@ -8,7 +8,7 @@ from typing import Any
 
 import click
 
-from provd.cli.client import Client
+from provd.cli.client import DEFAULT_CONFIG, Client
 from provd.cli.errors import Blocked
 
 Callback = Callable[..., None]
@@ -32,7 +32,8 @@ def install(provd: click.Group) -> None:
 def _without_daemon(run: Callback, /, **arguments: object) -> None:
     context = click.get_current_context()
     client: Client = context.obj
-    is_local = not context.find_root().params["server"] and os.access(client.config_file, os.R_OK)
+    file = client.config_file or DEFAULT_CONFIG
+    is_local = not context.find_root().params["server"] and os.access(file, os.R_OK)
     if is_local and client.is_offline:
         from provd.deprecated.offline_client import OfflineClient
 

@@ -9,7 +9,6 @@ import trio
 
 from provd.cli.client import Client, Json
 from provd.cli.offline import as_owner, open_state
-from provd.config.provisioning import load_config
 from provd.daemon import sole_daemon
 from provd.deprecated import fields
 from provd.domain.errors import NotFound
@@ -18,6 +17,7 @@ from provd.domain.roles import Role
 from provd.images.library import ImageLibrary
 from provd.operations.rebuild import RebuildRequest
 from provd.preflight.view import report_view
+from provd.settings.layers import load_settings
 from provd.store import hosts
 from provd.store.change_signal import ChangeSignal
 from provd.store.host_changes import Fleet
@@ -41,7 +41,7 @@ class OfflineClient(Client):
         return trio.run(self._answer, subject, [method, *rest], body)
 
     async def _answer(self, subject: str, request: list[str], body: Any) -> object:
-        config = load_config(self.config_file, os.environ)
+        config = load_settings(self.config_file, os.environ)
         if subject in ("tokens", "images"):  # These need neither the sealing key nor credentials.
             with open_state(config) as store:
                 fleet = Fleet(store, ChangeSignal())

@@ -235,6 +235,7 @@ class Event(StrEnum):
     """For the first time after an error."""
     CERTIFICATE_EXPIRES = "certificate.expires"
 
+    SETTINGS_CHANGED = "settings.changed"
     SERVER_TYPES_RELOADED = "server_types.reloaded"
     SERVER_TYPES_REFUSED = "server_types.refused"
     DATABASE_UNAVAILABLE = "database.unavailable"

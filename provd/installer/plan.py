@@ -11,6 +11,7 @@ from provd.domain.installation.disk_options import options_key
 from provd.domain.installation.install_plan import RAIDS, InstallPlan, check_plan
 from provd.domain.installation.layout import Layout
 from provd.domain.installation.products import Product
+from provd.domain.text.secrets import Secret
 
 
 def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPlan:
@@ -40,7 +41,7 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         installer_arguments=server_type.installer_arguments,
         management_nic=server_type.management_nic,
         address=host.options.address,
-        root_password_hash=config.credentials.root_password_hash,
+        root_password_hash=config.credentials.root_password_hash or Secret(""),
         root_ssh_keys=config.credentials.root_ssh_keys,
     )
     if plan.filesystem in ("ext4", "xfs") and host.options.raid is None:

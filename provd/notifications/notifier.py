@@ -91,23 +91,36 @@ class Notifier:
         """By target, the last row that was delivered or skipped. The database may be unavailable."""
         self._works = ChangeSignal()
         """A test succeeded: do not wait for the next attempt."""
+        self._replaced = ChangeSignal()
+
+    def use(self, targets: Sequence[Target]) -> None:
+        """Replace the targets. A new one gets what happens from now on."""
+        if (by_name := {target.name: target for target in targets}) != self.targets:
+            self.targets = by_name
+            _, self._newest = self._fleet.store.read(activity.bounds)
+            self._replaced.notify()
 
     def progress(self) -> Mapping[str, Progress]:
         return self._fleet.store.read_cached(notifications.progress)
 
     async def serve(self) -> None:
         """Deliver notifications until cancelled."""
-        if self.targets or self.progress():
-            await until_available("the start of notifications", self._begin)
-        async with trio.open_nursery() as nursery:
-            for target in self.targets.values():
-                work = partial(self._serve_target, target)
-                nursery.start_soon(until_available, f"notify.{target.name}", work)
+        while True:
+            replaced, targets = self._replaced.next(), self.targets
+            if targets or self.progress():
+                await until_available("the start of notifications", partial(self._begin, targets))
+            self._last_ids.clear()
+            async with trio.open_nursery() as nursery:
+                for target in targets.values():
+                    work = partial(self._serve_target, target)
+                    nursery.start_soon(until_available, f"notify.{target.name}", work)
+                await replaced.wait()
+                nursery.cancel_scope.cancel(reason="the targets changed")
 
     async def test(self, name: str) -> None:
         """Send a test message now. Raises `NotFound` or `NotificationFailed`."""
         if (target := self.targets.get(name)) is None:
-            raise NotFound(f"there is no target {name!r} under notify in provisioning.yaml")
+            raise NotFound(f"there is no notification target {name!r}")
         at = now()
         document = {"type": "notification.test", "timestamp": timestamp(at), "data": {"text": TEST.text}}
         with deadline():
@@ -117,8 +130,8 @@ class Notifier:
                 await post(target, f"test_{at.timestamp():.3f}", document)
         self._works.notify()
 
-    async def _begin(self) -> None:
-        topics = {name: target.topics for name, target in self.targets.items()}
+    async def _begin(self, targets: Mapping[str, Target]) -> None:
+        topics = {name: target.topics for name, target in targets.items()}
         await self._fleet.store.write(lambda db: notifications.begin(db, topics, self._newest))
 
     async def _serve_target(self, target: Target) -> None:

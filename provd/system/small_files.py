@@ -10,6 +10,15 @@ LARGEST_CREDENTIAL = 4096
 LARGEST_CERTIFICATES = 1024 * 1024
 
 
+def is_missing(path: Path) -> bool:
+    """False for a broken link or a directory without access: reading the file then says what is wrong."""
+    try:
+        path.lstat()
+    except OSError as exc:
+        return isinstance(exc, FileNotFoundError)
+    return False
+
+
 def read_file(path: Path, limit: int, *, private: bool = False) -> bytes:
     """Read a regular file of at most `limit` bytes. Raises `OSError` or `ValueError`.
 

@@ -43,6 +43,7 @@ from provd.profile.old_system import OldSystem
 from provd.progress.boot_trail import BootTrail
 from provd.progress.deadlines import HostDeadlines
 from provd.progress.usual_times import UsualTimes
+from provd.settings.settings import Settings
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store
 from provd.store.host_changes import Fleet
@@ -52,6 +53,7 @@ from provd.system.loop_delay import LoopDelay
 @frozen(kw_only=True, eq=False)
 class Parts:
     config: Config
+    settings: Settings
     server_types: ServerTypes
     store: Store
     change_signal: ChangeSignal

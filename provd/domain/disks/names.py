@@ -15,7 +15,9 @@ _LINK = re.compile(r"[a-z0-9]+-[A-Za-z0-9#+.:=@_-]{1,240}")
 _BUS = re.compile(r"(ata|nvme|scsi|wwn|usb|virtio|mmc)-.*")
 _NO_DISK = re.compile(r"(dm|md|lvm)-.*")
 _SERIAL = re.compile(r"[A-Za-z0-9][A-Za-z0-9#+.:=@_-]{2,127}")
-_RULE = re.compile(r"(smallest|largest)(?:[ _-]+(disk|nvme|ssd|hdd))?")
+SYSTEM_DISK = "system disk"
+"""The rule for machines of any kind: the disk of the installed system, or the only disk."""
+_RULE = re.compile(r"(smallest|largest|system(?=[ _-]+disk$))(?:[ _-]+(disk|nvme|ssd|hdd))?")
 
 
 class Form(Enum):
@@ -48,7 +50,7 @@ def parse_disk(text: str) -> str:
         return name
     raise Invalid(
         f"{text[:80]!r} is not a disk: write its serial number, its link in /dev/disk/by-id, the whole path "
-        "like /dev/nvme0n1, or a rule: smallest or largest, then disk, nvme, ssd or hdd",
+        "like /dev/nvme0n1, or a rule: smallest or largest, then disk, nvme, ssd or hdd; or system disk",
         "disk",
     )
 

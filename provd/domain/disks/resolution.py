@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Sequence
 
-from provd.domain.disks.names import Form, family, form_of
+from provd.domain.disks.names import SYSTEM_DISK, Form, family, form_of
 from provd.domain.disks.recognition import is_called
 from provd.domain.errors import CannotInstall
 from provd.domain.machines.hardware import Disk
@@ -63,10 +63,24 @@ def _by_kernel_names(names: Sequence[str], system: Sequence[Disk], disks: Sequen
     return [_only(name, disks) for name in names]
 
 
+def _system_disks(count: int, internal: Sequence[Disk], disks: Sequence[Disk]) -> list[Disk]:
+    """A machine whose system is on a USB drive keeps its internal disks."""
+    found = [disk for disk in disks if disk.system] or list(internal)
+    if len(found) < count:
+        raise MissingDisk(f"the machine has too few disks for the rule “{SYSTEM_DISK}”")
+    if len(found) > count or any(disk.usb for disk in found):
+        raise UnclearDisk(
+            "the machine has several disks, and provd does not know which one is for the system"
+        )
+    return found
+
+
 def _by_rule(rule: str, count: int, disks: Sequence[Disk]) -> list[Disk]:
     """A rule that a plan has twice means the first two disks in its order. It never selects a USB drive."""
     order, kind = rule.split()
     internal = [disk for disk in disks if not disk.usb and (kind != "nvme" or family(disk.device) == kind)]
+    if rule == SYSTEM_DISK:
+        return _system_disks(count, internal, disks)
     if not all(disk.size for disk in internal):
         raise UnclearDisk(f"the rule “{rule}” needs the sizes of the disks, which are unknown")
     fitting = [disk for disk in internal if kind in ("disk", "nvme", "hdd" if disk.rotational else "ssd")]

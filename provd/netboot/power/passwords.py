@@ -1,4 +1,5 @@
-"""The passwords of power drivers: encrypted in the database for those of hosts, in files for server types."""
+"""The passwords of power drivers: encrypted in the database for those of hosts, in files for those in
+server-types.yaml. A stored server type carries its own."""
 
 from pathlib import Path
 
@@ -44,6 +45,8 @@ class PowerPasswords:
             return Secret(
                 self.seal.open(sealed, power.seal_context(host.id, driver.key)).decode() if sealed else ""
             )
+        if driver.password is not None:
+            return driver.password
         try:
             name = f"power-{host.server_type}"
             return read_credential(driver.password_file, name, self.credentials_dir) or Secret("")

@@ -83,6 +83,12 @@ def answer(facts: Facts) -> Check | None:
     """Validates the complete answer file."""
     if isinstance(facts.plan, str):
         return None
+    if not facts.plan.root_password_hash:
+        return impossible(
+            "root password",
+            "No root password is set for new hosts.",
+            advice="Set one on the page Settings, or with `provd settings root-password`.",
+        )
     release = version_of(facts.image if isinstance(facts.image, str) else _last_release(facts))
     wrong = preview_answer(facts.host, facts.plan, facts.hardware, release, facts.public_url).wrong
     for_release = f"for the {wording.release(release)} installer"

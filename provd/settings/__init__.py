@@ -1,0 +1,1 @@
+"""The settings that administrators change in provd. They lie beneath the YAML files."""

@@ -1,0 +1,71 @@
+"""Which keys provd stores, and when a change takes effect.
+
+A key is a path in the YAML files, such as `install.domain`. A server type and a notification target are each
+one key with a mapping as its value: `server_types.compute`, `notify.phone`.
+"""
+
+import difflib
+from collections.abc import Mapping
+
+Values = Mapping[str, object]
+"""Values as JSON has them, by key."""
+
+PUBLIC_URL = "server.public_url"
+ROOT_HASH = "credentials.root_password_hash"
+NETWORK_BOOT = ("pxe.enabled", "pxe.interface", "pxe.subnet")
+SERVER_TYPES, NOTIFY = "server_types", "notify"
+
+AT_ONCE = (
+    ROOT_HASH,
+    "credentials.root_ssh_keys",
+    *(f"install.{name}" for name in ("domain", "country", "keyboard", "timezone", "mailto")),
+    "install.filesystem",
+    "install.raid",
+    "identity",
+)
+"""Like server types and notification targets, they apply when they are saved."""
+WHEN_IDLE = (
+    *NETWORK_BOOT,
+    "pxe.unknown",
+    PUBLIC_URL,
+    "server.allowed_hosts",
+    "proxmox.drain",
+    "proxmox.iso_mirror",
+    "proxmox.api_port",
+    "ssh.user",
+    "ssh.port",
+)
+"""The daemon builds its parts again for them, as soon as nothing is running."""
+KEYS = (*WHEN_IDLE, *AT_ONCE)
+"""All other keys name files, open ports, weaken the sign-in or send credentials elsewhere."""
+
+TOGETHER = (NETWORK_BOOT, ("install.filesystem", "install.raid"))
+"""A file that sets one key of a group decides all of them, so that it means what it means alone."""
+
+
+def path_of(key: str) -> tuple[str, ...]:
+    """The name of a server type can have dots."""
+    return tuple(key.split(".", 1))
+
+
+def group_of(key: str) -> tuple[str, ...]:
+    return next((group for group in TOGETHER if key in group), (key,))
+
+
+def is_named(key: str) -> bool:
+    """Whether it is a server type or a notification target."""
+    return key.startswith((f"{SERVER_TYPES}.", f"{NOTIFY}."))
+
+
+def named(values: Values, section: str) -> dict[str, object]:
+    """The server types or the notification targets, by name."""
+    return {path_of(key)[1]: value for key, value in values.items() if key.startswith(f"{section}.")}
+
+
+def why_not_stored(key: str) -> str:
+    """Empty for a key that provd stores."""
+    if key in KEYS or is_named(key):
+        return ""
+    close = difflib.get_close_matches(key[:64], KEYS, n=1, cutoff=0.85)
+    hint = f"did you mean {close[0]}?" if close else "other keys are only possible in provisioning.yaml"
+    return f"is not a setting that provd stores; {hint}"

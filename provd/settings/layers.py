@@ -1,0 +1,110 @@
+"""Builds the configuration from provisioning.yaml, the stored settings and provd's proposals.
+
+The first of them that has a key wins. The result passes the same validation as a file.
+"""
+
+from collections.abc import Mapping
+from io import BytesIO
+from pathlib import Path
+
+from attrs import evolve, frozen
+
+from provd.config.provisioning import DEFAULT_CONFIG, Config, resolve
+from provd.config.server_types import ServerType, ServerTypes, parse_server_types
+from provd.config.yaml_file import PARSER, Document
+from provd.config.yaml_types import typed
+from provd.domain.errors import ConfigError
+from provd.domain.text import input_parser
+from provd.domain.text.input_parser import EMPTY, InputErrors
+from provd.settings import keys
+from provd.settings.keys import Values, path_of
+from provd.settings.own_address import proposed_address, url_at
+from provd.settings.sealing import open_settings
+from provd.store import settings
+from provd.system.small_files import is_missing
+
+
+@frozen
+class Layers:
+    document: Document
+    """provisioning.yaml as it was at the start. It is empty if there is no such file."""
+    environ: Mapping[str, str]
+
+    def line_of(self, key: str) -> int | None:
+        """Where the file decides this key. None: it leaves the key to the stored settings."""
+        lines = (self._line(path_of(one)) for one in keys.group_of(key))
+        return next((line for line in lines if line is not None), None)
+
+    def _line(self, path: tuple[str, ...]) -> int | None:
+        value: object = self.document.values
+        for name in path:
+            if isinstance(value, dict):  # `pxe: off` decides the whole section.
+                value = value.get(name)
+        return None if value in EMPTY else self.document.line(path)
+
+    def is_set(self, key: str, stored: Values) -> bool:
+        return self.line_of(key) is not None or any(one in stored for one in keys.group_of(key))
+
+    def config(self, stored: Values) -> Config:
+        """Raises `InputErrors`."""
+        confirmed = self.is_set("pxe.enabled", stored)
+        values = {**stored} if confirmed else {**stored, "pxe.enabled": False}
+        if not self.is_set(keys.PUBLIC_URL, stored):
+            draft = self._parse({**values, keys.PUBLIC_URL: "http://localhost"})
+            values[keys.PUBLIC_URL] = url_at(draft, proposed_address(draft))
+        config = resolve(self._parse(values), self.document, self.environ)
+        return evolve(config, stored=stored, network_confirmed=confirmed)
+
+    def _parse(self, values: Values) -> Config:
+        merged = dict(self.document.values)
+        for key, value in values.items():
+            section, *inner = path_of(key)
+            if section != keys.SERVER_TYPES and self.line_of(key) is None:
+                present = merged.get(section)
+                others = present if isinstance(present, dict) else {}
+                merged[section] = {**others, inner[0]: value} if inner else value
+        return input_parser.parse(Config, typed(merged, Config), PARSER)
+
+    def checked_config(self, stored: Values) -> Config:
+        """Raises `ConfigError` with a line for every problem."""
+        try:
+            config = self.config(stored)
+        except InputErrors as exc:
+            raise ConfigError(self.document.explain(exc.found)) from exc
+        if self.document.problems:
+            raise ConfigError(self.document.explain())
+        return config
+
+
+def no_file() -> Document:
+    return Document(DEFAULT_CONFIG, BytesIO(b"{}"))
+
+
+def layers_of(config: Config, environ: Mapping[str, str]) -> Layers:
+    return Layers(config.document or no_file(), environ)
+
+
+def load_file(file: Path | None, environ: Mapping[str, str]) -> Config:
+    """The configuration without the stored settings. None: the default file, if it exists."""
+    document = no_file() if file is None and is_missing(DEFAULT_CONFIG) else Document(file or DEFAULT_CONFIG)
+    return Layers(document, environ).checked_config({})
+
+
+def load_settings(file: Path | None, environ: Mapping[str, str]) -> Config:
+    """The configuration with the stored settings, but without their secrets. Raises `ConfigError`."""
+    config = load_file(file, environ)
+    stored = open_settings(settings.peek(config.paths.database), None)
+    return layers_of(config, environ).checked_config(stored) if stored else config
+
+
+def stored_types(stored: Values) -> Mapping[str, ServerType]:
+    """Raises `InputErrors`."""
+    return parse_server_types(keys.named(stored, keys.SERVER_TYPES))
+
+
+def open_server_types(config: Config) -> ServerTypes:
+    """Those of the file and the stored ones. The file must exist if provisioning.yaml names it."""
+    is_named = layers_of(config, {}).line_of("paths.server_types") is not None
+    server_types = ServerTypes(config.paths.server_types, optional=not is_named)
+    server_types.use_stored(stored_types(config.stored))
+    return server_types

@@ -1,0 +1,65 @@
+"""Finds this machine's addresses, to propose interface, subnet and public URL."""
+
+from contextlib import suppress
+from ipaddress import IPv4Interface, ip_address
+from pathlib import Path
+
+from attrs import frozen
+
+from provd.config.provisioning import Config
+from provd.netboot import interfaces
+
+ROUTES = Path("/proc/self/net/route")
+
+
+@frozen
+class OwnAddress:
+    interface: str
+    address: IPv4Interface
+
+
+def own_addresses() -> list[OwnAddress]:
+    """Those on a LAN, the most likely one first: on an interface that is up and has the default route."""
+    try:
+        found = interfaces.interfaces()
+    except OSError:
+        return []
+    routed = _default_routes()
+    return [
+        OwnAddress(one.name, address)
+        for one in sorted(found, key=lambda one: (not one.up, routed.get(one.name, 1 << 32)))
+        for address in one.addresses
+        # A VPN such as Tailscale has no MAC address, and no machine boots from it.
+        if one.mac and not one.loopback and not address.is_link_local and address.network.prefixlen < 31
+    ]
+
+
+def _default_routes() -> dict[str, int]:
+    """The metric of each interface's default route."""
+    with suppress(OSError):
+        routes = (line.split() for line in ROUTES.read_text().splitlines()[1:])
+        return {route[0]: int(route[6]) for route in routes if route[1] == route[7] == "00000000"}
+    return {}
+
+
+def proposed_address(config: Config) -> OwnAddress | None:
+    """The first address that fits what the configuration says already."""
+    pxe, listen = config.pxe, ip_address(config.server.listen_host)
+    fitting = (
+        one
+        for one in own_addresses()
+        if pxe.interface in (None, one.interface)
+        and (pxe.subnet is None or one.address.ip in pxe.subnet)
+        and (listen.is_unspecified or listen == one.address.ip)
+    )
+    return next(fitting, None)
+
+
+def url_at(config: Config, own: OwnAddress | None) -> str:
+    """provd's URL at this address. Without one, it is where provd listens."""
+    server = config.server
+    if own is not None:
+        return f"http://{own.address.ip}:{server.listen_port}"
+    if ip_address(server.listen_host).is_unspecified:
+        return f"http://localhost:{server.listen_port}"
+    return f"http://{server.listen}"
