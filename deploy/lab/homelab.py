@@ -264,6 +264,7 @@ def _provisioning(lab: Lab, cluster: Cluster, credentials: dict[str, str]) -> di
         "proxmox": {
             **existing,
             "api_port": lab.ports.api,
+            "iso_mirror": f"http://127.0.0.1:{lab.ports.files}/iso",
             "installer_url": "" if lab.iso.exists() else f"http://127.0.0.1:{lab.ports.files}",
         },
         "credentials": {"root_password_hash": ROOT_PASSWORD_HASH, **credentials},

@@ -12,6 +12,7 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import EXIT_INTERRUPTED, Failed
 from provd.cli.output import confirm, minute, output_option, print_json, print_table, yes_option
+from provd.domain.installation.products import Product
 from provd.domain.text.wording import duration, size
 from provd.images.import_progress import Progress
 
@@ -23,7 +24,7 @@ POLL_SECONDS = 0.2
 
 @click.group()
 def image() -> None:
-    """Import and manage installer images, and tools that hosts can boot once."""
+    """Download, import and manage installer images, and tools that hosts can boot once."""
 
 
 @image.command("list")
@@ -48,7 +49,7 @@ def list_images(client: Client, output: str) -> None:
     print_table(
         ("name", "release", "size", "imported", ""),
         rows,
-        none="No images yet. Import one: provd image import FILE.iso",
+        none="No images yet. Download one: provd image download",
     )
     if found["tools"]:
         click.echo()
@@ -58,6 +59,49 @@ def list_images(client: Client, output: str) -> None:
         print_table(("tool", "kind", "size", "imported"), tools, none="")
     for problem in found["problems"]:
         click.echo(problem, err=True)
+
+
+@image.command()
+@click.argument("what", metavar="[RELEASE | URL]", required=False)
+@click.option("--product", type=click.Choice([product.value for product in Product]), help="Default: pve.")
+@click.option("--sha256", metavar="HEX", help="The checksum of the file at a URL.")
+@click.option("--name", metavar="NAME", help="Default: the name of the release, like proxmox-ve_9.2-1.")
+@click.option("--default", "make_default", is_flag=True, help="Make it the default for its product.")
+@click.option("--list", "only_list", is_flag=True, help="Only list what the mirror offers.")
+@click.pass_obj
+def download(
+    client: Client,
+    what: str | None,
+    product: str | None,
+    sha256: str | None,
+    name: str | None,
+    make_default: bool,
+    only_list: bool,
+) -> None:
+    """Download an ISO from Proxmox, verify its checksum and import it.
+
+    Without a RELEASE like 9.2, provd takes the one that matches the cluster, or else the newest. A URL needs
+    --sha256. The download continues in provd if you end this command.
+    """
+    if only_list:
+        rows = [
+            (one["product"], one["release"], "imported" if one["image"] else "", one["recommended"] or "")
+            for one in client.get("/api/images/mirror/isos")["isos"]
+            if product in (None, one["product"])
+        ]
+        print_table(("product", "release", "", "recommended"), rows, none="The mirror has no such ISO")
+        return
+    wanted = {"product": product, "sha256": sha256, "name": name, "default": make_default}
+    wanted["url" if "/" in (what or "") else "release"] = what
+    job = client.post("/api/images/downloads", wanted)
+    click.echo(f"Downloading {job['subject']}", err=True)
+    job = finish_job(client, job["id"], "Downloading")
+    result = job["tool"] or job["image"]
+    if job["image"] and client.get(f"/api/images/{result}")["is_default"]:
+        result += " is the default image"
+    else:
+        result += " is imported"
+    click.echo(f"{result}. Its SHA-256 is correct")
 
 
 @image.command("import")
@@ -114,7 +158,7 @@ def send(client: Client, file: Path, sha256: str | None, name: str | None) -> Js
 
 
 def finish_job(client: Client, job_id: int, title: str) -> Json:
-    """Wait for the end of an import or check. Raises `Failed`."""
+    """Wait for the end of a download, import or check. Raises `Failed`."""
     with shown(title) as progress:
         job: Json
         while (job := client.get(f"/api/images/jobs/{job_id}"))["state"] == "running":

@@ -60,7 +60,7 @@ def check_images(images: Iterable[KnownImage], installer_url: str) -> Iterator[C
         yield blocked(
             check,
             "No installer image: no machine can be installed.",
-            advice="Import a Proxmox VE ISO on the page Images, or with `provd image import`.",
+            advice="Download a Proxmox VE ISO on the page Images, or with `provd image download`.",
         )
     elif not any(image.default for image in known):
         yield warning(

@@ -12,7 +12,7 @@ from provd.deprecated import routes as deprecated_routes
 from provd.domain.errors import NotFound
 from provd.store import activity
 from provd.store.database import Db
-from provd.web import images
+from provd.web import image_downloads, images
 from provd.web.cluster import cluster, renewal
 from provd.web.daemon_parts import Parts
 from provd.web.hosts import all_hosts, answer_preview, boot_once, boot_trail, declared_hosts, host, power
@@ -83,6 +83,9 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(boot_once.blueprint(parts.tool_starter))
     pages = Pages(parts.server_types, parts.store)
     app.register_blueprint(images.blueprint(parts.image_jobs, pages))
+    app.register_blueprint(
+        image_downloads.blueprint(parts.config, parts.image_jobs, parts.cluster_connection.survey)
+    )
     app.register_blueprint(doctor.blueprint(parts.doctor, parts.notifier, pages))
     app.register_blueprint(notifications.blueprint(parts.notifier))
     logins = command_logins.Logins()

@@ -70,7 +70,7 @@ class ImageView(TypedDict):
 
 
 class JobView(TypedDict):
-    """An import or a verification."""
+    """A download, an import or a verification."""
 
     id: int
     kind: JobKind
@@ -152,7 +152,7 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
     @endpoint
     async def import_image(body: ImportRequest) -> Accepted[JobView]:
         """Import an ISO file or a tool from provd's machine."""
-        return _started(jobs.start_import(body.path, by=g.actor, sha256=body.sha256, name=body.name))
+        return started(jobs.start_import(body.path, by=g.actor, sha256=body.sha256, name=body.name))
 
     @images.get("/api/images/<name>")
     @endpoint
@@ -182,26 +182,26 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
     @endpoint
     async def verify_image(name: str) -> Accepted[JobView]:
         """Compare the files of an image with their checksums."""
-        return _started(jobs.start_verify(name, g.actor))
+        return started(jobs.start_verify(name, g.actor))
 
     # --- jobs ---
 
     @images.get("/api/images/jobs")
     @endpoint
     async def list_image_jobs() -> JobList:
-        """List imports and verifications."""
+        """List downloads, imports and verifications."""
         return {"jobs": [job_view(job) for job in jobs.everything()]}
 
     @images.get("/api/images/jobs/<id:job_id>")
     @endpoint
     async def show_image_job(job_id: int) -> JobView:
-        """Show an import or a verification."""
+        """Show a download, an import or a verification."""
         return job_view(jobs.get(job_id))
 
     @images.post("/api/images/jobs/<id:job_id>/cancel")
     @endpoint
     async def cancel_image_job(job_id: int) -> JobView:
-        """Cancel an import or a verification."""
+        """Cancel a download, an import or a verification."""
         job = jobs.get(job_id)
         await jobs.cancel(job, g.actor)
         return job_view(job)
@@ -253,7 +253,7 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
     @endpoint
     async def import_upload(upload_id: str, body: RetryRequest) -> Accepted[JobView]:
         """Retry the import of an uploaded file."""
-        return _started(jobs.import_upload(uploads.get(upload_id), body.image_name))
+        return started(jobs.import_upload(uploads.get(upload_id), body.image_name))
 
     @images.errorhandler(WrongOffset)
     async def wrong_offset(error: WrongOffset) -> Response:
@@ -344,5 +344,5 @@ def upload_view(upload: Upload) -> UploadView:
     }
 
 
-def _started(job: Job) -> Accepted[JobView]:
+def started(job: Job) -> Accepted[JobView]:
     return Accepted(job_view(job), f"/api/images/jobs/{job.id}")

@@ -112,6 +112,44 @@ byId("resume-file").addEventListener("change", async ({ target: { files: [file] 
   else say(`This is a different file: it has ${file.size} bytes, but ${name} has ${size}.`, "trouble");
 });
 
+// The mirror is asked only when somebody opens the dialog.
+async function listMirror() {
+  const select = byId("mirror-iso");
+  const source = part(byId("mirror-dialog"), "source");
+  select.replaceChildren();
+  setText(source, "Reading the list of ISOs…");
+  try {
+    const { mirror, isos } = await call("GET", "/api/images/mirror/isos");
+    const first = isos.find(({ recommended }) => recommended);
+    select.replaceChildren(...isos.map((iso) => {
+      const notes = [iso.product === "pve" && iso.recommended, iso.image && "imported"].filter(Boolean).join(", ");
+      const label = `${iso.label} ${iso.release}${notes && ` (${notes})`}`;
+      return new Option(label, `${iso.product} ${iso.release}`, iso === first, iso === first);
+    }));
+    setText(source, `provd downloads it from ${mirror} and verifies its published checksum. You can close this page meanwhile.`);
+  } catch (problem) {
+    if (!(problem instanceof Problem)) throw problem;
+    byId("mirror-dialog").close();
+    say(problem.message, "trouble");
+  }
+}
+
+main.addEventListener("click", ({ target }) => {
+  if (target.closest("[data-opens=mirror-dialog]")) listMirror();
+});
+
+async function download(dialog, wanted) {
+  await post("/api/images/downloads", wanted);
+  byId(dialog).close();
+  say("");
+  refresh();
+}
+
+wireForm("mirror-form", (fields) => {
+  const [product, release] = fields.iso.split(" ");
+  return download("mirror-dialog", { product, release, default: "default" in fields });
+});
+wireForm("url-form", (fields) => download("url-dialog", fields));
 wireForm("upload-form", async ({ file, sha256 }) => {
   const { uploads } = await call("GET", "/api/images/uploads");
   const same = uploads.find(({ id, complete, name, size }) =>

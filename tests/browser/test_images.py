@@ -28,3 +28,15 @@ def test_an_iso_is_uploaded(lab: Homelab, page: Page, tmp_path: Path) -> None:
         dialog.get_by_role("button", name="Remove").click()
         expect(page.locator("#empty")).to_be_visible()
     assert lab.call("GET", "/api/images")["images"] == []
+
+
+def test_an_iso_is_downloaded(lab: Homelab, page: Page) -> None:
+    """The one that matches the cluster is preselected."""
+    open_page(page, "/images")
+    with never_loaded_again(page):
+        page.get_by_role("button", name="Download from Proxmox…").click()
+        dialog = page.get_by_role("dialog")
+        expect(dialog.locator("option:checked")).to_contain_text("9.1-1 (matches the cluster's 9.1.4)")
+        dialog.get_by_label("Make it the default").check()
+        dialog.get_by_role("button", name="Download").click()
+        expect(page.locator("[data-image='proxmox-ve_9.1-1']")).to_contain_text("default")

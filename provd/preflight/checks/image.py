@@ -13,8 +13,8 @@ def image(facts: Facts) -> Check:
             return impossible(
                 "image",
                 "No installer image yet.",
-                advice=f"Import an ISO of {facts.product.label} with `provd image import FILE.iso`, or"
-                " on the page Images.",
+                advice=f"Download an ISO of {facts.product.label} on the page Images, or import one with"
+                " `provd image import FILE.iso`.",
             )
         case ExternalInstaller(url):
             return warning(

@@ -1,0 +1,128 @@
+"""The API that downloads ISOs from Proxmox's mirror or another URL."""
+
+import logging
+from collections.abc import Awaitable, Callable, Iterator, Sequence
+from typing import Annotated, TypedDict
+
+import trio
+from attrs import frozen
+from quart import Blueprint, g
+
+from provd.config.provisioning import Config
+from provd.domain.cluster.cluster import Survey
+from provd.domain.errors import ClusterFailed, Problem
+from provd.domain.installation.products import Product
+from provd.images import mirror
+from provd.images.fetch import Source, parse_url
+from provd.images.jobs import ImageJobs
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.images import JobView, Name, Sha256, started
+
+log = logging.getLogger("provd.images")
+
+CLUSTER_SECONDS = 15.0
+
+
+@frozen(kw_only=True)
+class DownloadRequest:
+    """POST /api/images/downloads"""
+
+    product: Product | None = None
+    """Default: Proxmox VE."""
+    release: Annotated[str, mirror.parse_release] | None = None
+    """Like 9, 9.2 or 9.2-1. Default: the cluster's release, or else the newest."""
+    url: Annotated[str, parse_url] | None = None
+    """A file on any web server, instead of a release on the mirror."""
+    sha256: Sha256 | None = None
+    """Of the file at `url`."""
+    name: Name | None = None
+    default: bool = False
+    """Make it the default for its product. The first image of a product always is."""
+
+    def validation_errors(self) -> Iterator[Problem]:
+        if self.url is None:
+            if self.sha256 is not None:
+                yield ("sha256",), "is only for a URL: the mirror publishes the checksums of its ISOs"
+            return
+        if self.sha256 is None:
+            yield ("sha256",), "is missing: provd verifies every file that it downloads"
+        for name in ("product", "release"):
+            if getattr(self, name) is not None:
+                yield (name,), "cannot be combined with a URL"
+
+
+class MirrorIsoView(TypedDict):
+    product: Product
+    label: str
+    release: str
+    url: str
+    sha256: str
+    recommended: str | None
+    """Why provd would choose it for its product."""
+    image: str | None
+    """Its name, if it is imported."""
+
+
+class MirrorView(TypedDict):
+    mirror: str
+    isos: Sequence[MirrorIsoView]
+
+
+def blueprint(config: Config, jobs: ImageJobs, survey: Callable[[], Awaitable[Survey]]) -> Blueprint:
+    """`survey` raises `ClusterFailed`, also if there is no cluster."""
+    downloads = Blueprint("image_downloads", __name__)
+
+    def mirror_url() -> str:
+        return config.proxmox.iso_mirror or mirror.PROXMOX
+
+    async def cluster_release() -> str | None:
+        with trio.move_on_after(CLUSTER_SECONDS):
+            try:
+                return (await survey()).release
+            except ClusterFailed as exc:
+                log.info("choosing the newest ISO, because no cluster reports its release: %s", exc)
+        return None
+
+    @downloads.get("/api/images/mirror/isos")
+    @endpoint
+    async def list_mirror() -> MirrorView:
+        """List the ISOs on the mirror that provd can install."""
+        published, cluster = await mirror.read_mirror(mirror_url()), await cluster_release()
+        products = [product for product in Product if any(iso.product is product for iso in published)]
+        choices = (mirror.choose(published, product, cluster=cluster) for product in products)
+        reasons = {choice.iso: choice.reason for choice in choices}
+        imported = {image.sha256: image.name for image in jobs.library.everything()}
+        return {
+            "mirror": mirror_url(),
+            "isos": [
+                {
+                    "product": iso.product,
+                    "label": iso.product.label,
+                    "release": iso.release,
+                    "url": iso.url,
+                    "sha256": iso.sha256,
+                    "recommended": reasons.get(iso),
+                    "image": imported.get(iso.sha256),
+                }
+                for iso in sorted(published, key=lambda iso: products.index(iso.product))
+            ],
+        }
+
+    @downloads.post("/api/images/downloads")
+    @endpoint
+    async def download_image(body: DownloadRequest) -> Accepted[JobView]:
+        """Download an ISO, verify its checksum and import it.
+
+        It continues an interrupted download of the same file, and skips one that is imported.
+        """
+        if body.url is not None and body.sha256 is not None:
+            url, sha256 = body.url, body.sha256
+        else:
+            product, published = body.product or Product.PVE, await mirror.read_mirror(mirror_url())
+            cluster = await cluster_release() if product is Product.PVE and body.release is None else None
+            iso = mirror.choose(published, product, release=body.release, cluster=cluster).iso
+            url, sha256 = iso.url, iso.sha256
+        source = Source(url=url, sha256=sha256, name=body.name, make_default=body.default, by=g.actor)
+        return started(jobs.start_download(source))
+
+    return downloads
