@@ -26,6 +26,7 @@ from provd.cli.machines import machine
 from provd.cli.operations import operation
 from provd.cli.output import print_checks
 from provd.cli.power import boot_once, power, trust_bmc
+from provd.cli.setup import setup
 from provd.cli.status import status
 from provd.cli.system_disks import disks
 from provd.cli.wipe import certificate, wipe
@@ -140,6 +141,7 @@ for command in (
     backup,
     restore,
     check_config,
+    setup,
     serve,
     completion,
     man_page,

@@ -1,0 +1,24 @@
+"""`provd setup` for deploy/install.sh, which has checked the arguments: ACTION ROOT DEPENDENCIES."""
+
+import sys
+from pathlib import Path
+
+from provd.setup import actions
+from provd.setup.machine import Machine, SetupFailed
+
+
+def main(action: str, root: str, dependencies: str) -> None:
+    machine = Machine(Path(root) if root else None)
+    try:
+        if action == "install":
+            actions.install(machine, dependencies=dependencies == "yes")
+        elif action == "rollback":
+            actions.roll_back(machine)
+        else:
+            actions.remove(machine, purge=action == "purge")
+    except (SetupFailed, OSError) as exc:
+        sys.exit(f"install.sh: {exc}")
+
+
+if __name__ == "__main__":
+    main(*sys.argv[1:])

@@ -1,0 +1,104 @@
+"""Install, roll back and remove. All of them raise `SetupFailed` and `OSError`."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+from provd.setup.machine import CONFIGURATION, STATE, UNIT, Machine, SetupFailed, install_packages, run
+from provd.setup.versions import COMMAND, HOME, Versions, delete
+
+PACKAGED = Path(__file__).is_relative_to("/usr/lib/provd")
+"""Whether this is the Debian package, which brings its unit and the programs."""
+OWN_UNIT = f"/etc/systemd/system/{UNIT}"
+SOCKET = "/run/provd/provd.sock"
+
+
+def install(machine: Machine, *, start: bool = True, dependencies: bool = True) -> None:
+    """Make the provd of this process the service.
+
+    An update restarts the service only if it runs or has failed. Otherwise it is enabled and started.
+    """
+    _begin(machine)
+    versions, was_active = Versions(machine), machine.service_is("active")
+    previous, missing = versions.current, []
+    number = previous if PACKAGED else versions.running or versions.copy_running()
+    is_update = number != previous and (versions.have_unit or machine.path(OWN_UNIT).exists())
+    if not PACKAGED and dependencies and machine.is_real:
+        missing = install_packages()
+    machine.create_user_and_directories()
+    if not PACKAGED:
+        versions.complete(number, generate=dependencies)
+        versions.activate(number)
+    if machine.path(OWN_UNIT).exists():
+        print(
+            f"{machine.path(OWN_UNIT)} is kept, and replaces the unit of this version. Move your settings "
+            "to a drop-in (systemctl edit provd), then delete that file"
+        )
+    if start and is_update:
+        _restart(machine, ". To return to the previous version: provd setup --rollback" if previous else "")
+    elif start:
+        machine.systemctl("daemon-reload")
+        machine.enable_service()
+        machine.start_service("restart" if number != previous else "start")
+    if number != previous and start:  # Otherwise a running provd may need an older one.
+        versions.keep_only(previous, number)
+    if start:
+        _report(machine, is_update=is_update, was_active=was_active)
+    if missing:
+        print(
+            "Warning: provd needs packages that could not be installed. "
+            f"Run `apt install {' '.join(missing)}`, then restart provd",
+            file=sys.stderr,
+        )
+
+
+def roll_back(machine: Machine) -> None:
+    _begin(machine, package="install the previous package")
+    versions = Versions(machine)
+    if not versions.exists(versions.current - 1):
+        raise SetupFailed(f"there is no previous version in {machine.path(HOME)}")
+    versions.activate(versions.current - 1)
+    _restart(machine)
+    version = run(
+        machine.path(HOME) / "current/venv/bin/python", "-I", "-m", "provd", "--version", check=False
+    )
+    print(f"The previous version is active again: {version.stdout.strip()}")
+
+
+def remove(machine: Machine, *, purge: bool) -> None:
+    _begin(machine, package=f"run `apt {'purge' if purge else 'remove'} provd`")
+    Versions(machine).remove()
+    if not purge:
+        print(f"provd is removed. Its data is still in {CONFIGURATION} and {STATE}; --purge deletes it")
+        return
+    for path in (CONFIGURATION, STATE, os.path.dirname(SOCKET), OWN_UNIT, f"{OWN_UNIT}.d"):
+        delete(machine.path(path))
+    machine.remove_user()
+    print("provd and all its data are removed")
+
+
+def _begin(machine: Machine, *, package: str = "") -> None:
+    """`package`: what to do instead if this is the Debian package."""
+    if PACKAGED and package:
+        raise SetupFailed(f"this provd is from the Debian package: {package}")
+    if machine.is_real and os.geteuid() != 0:
+        raise SetupFailed("this needs root. Run it with sudo")
+    os.umask(0o022)
+
+
+def _restart(machine: Machine, advice: str = "") -> None:
+    machine.start_service("restart" if machine.service_is("failed") else "try-restart", advice=advice)
+
+
+def _report(machine: Machine, *, is_update: bool, was_active: bool) -> None:
+    is_active = machine.service_is("active")
+    if is_update and was_active == is_active:
+        print("provd is up to date" + ("" if is_active else ". To start it: systemctl enable --now provd"))
+    elif not is_active:
+        print("provd is installed, but systemd is not running. With systemd: systemctl enable --now provd")
+    else:
+        print("\nprovd is running. Open this link to sign in:\n", flush=True)
+        command = "/usr/bin/provd" if PACKAGED else COMMAND
+        subprocess.run([command, "--server", SOCKET, "sign-in"], check=False)
+        print("For a new link: sudo provd sign-in")

@@ -1,0 +1,115 @@
+"""What provd needs from its machine: a user, directories, Debian packages and systemd."""
+
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+
+UNIT = "provd.service"
+STATE, CONFIGURATION = "/var/lib/provd", "/etc/provd"
+
+
+class SetupFailed(Exception):
+    """The message says what to do."""
+
+
+def run(*command: str | Path, check: bool = True, **environ: str) -> subprocess.CompletedProcess[str]:
+    """A missing program counts as failed. Raises `SetupFailed`."""
+    # sbin is missing after a plain `su`.
+    environ = {**os.environ, **environ, "PATH": f"{os.environ.get('PATH', os.defpath)}:/usr/sbin:/sbin"}
+    try:
+        ended = subprocess.run(
+            command, env=environ, stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace"
+        )
+    except FileNotFoundError:
+        ended = subprocess.CompletedProcess(command, 127, "", "the program is missing")
+    if check and ended.returncode:
+        raise SetupFailed(f"`{' '.join(map(str, command))}` failed: {ended.stderr.strip()}")
+    return ended
+
+
+def succeeds(*command: str | Path, **environ: str) -> bool:
+    return run(*command, check=False, **environ).returncode == 0
+
+
+def bundled(path: str) -> str:
+    """A file of the repository. Installations have it beside this module."""
+    beside = Path(__file__).with_name(Path(path).name)
+    return (beside if beside.exists() else Path(__file__).parents[2] / path).read_text()
+
+
+def install_packages() -> list[str]:
+    """Install the missing Debian packages. Returns those that apt could not install."""
+
+    def missing() -> list[str]:
+        query = ("dpkg-query", "--show", "--showformat", "${db:Status-Status}")
+        needed = re.findall(r"^[^#\s]+", bundled("deploy/debian/packages"), re.MULTILINE)
+        return [name for name in needed if run(*query, name, check=False).stdout.strip() != "installed"]
+
+    if not (wanted := missing()):
+        return []
+    print(f"Installing with apt: {' '.join(wanted)}", flush=True)
+    succeeds(
+        "apt-get", "update", "-qq"
+    )  # It fails for Proxmox's enterprise repository without a subscription.
+    install = ("apt-get", "install", "-y", "-qq", "--no-install-recommends")
+    succeeds(*install, *wanted, DEBIAN_FRONTEND="noninteractive")
+    return missing()
+
+
+class Machine:
+    """This one, or the directory `root` for packaging and tests, which has no users and no systemd."""
+
+    def __init__(self, root: Path | None = None) -> None:
+        self.is_real = root is None
+        self._root = root or Path("/")
+
+    def path(self, absolute: str) -> Path:
+        return self._root / absolute.removeprefix("/")
+
+    def create_user_and_directories(self) -> None:
+        """So that commands work before the first start of the service. Changes no file in them."""
+        configuration = self.path(CONFIGURATION)
+        configuration.mkdir(parents=True, exist_ok=True)
+        configuration.chmod(0o750)
+        if not self.is_real:
+            return
+        # After a purge, the group may still exist, because people are in it.
+        if not succeeds("getent", "group", "provd"):
+            run("groupadd", "--system", "provd")
+        if not succeeds("id", "provd"):
+            home = ("--home-dir", STATE, "--no-create-home")
+            run("useradd", "--system", "--gid", "provd", *home, "--shell", "/usr/sbin/nologin", "provd")
+        run("install", "-d", "-m", "700", "-o", "provd", "-g", "provd", STATE)
+        shutil.chown(configuration, group="provd")
+
+    def remove_user(self) -> None:
+        if self.is_real and succeeds("id", "provd"):
+            run("userdel", "provd")
+
+    # --- systemd ---
+
+    @property
+    def has_systemd(self) -> bool:
+        """Whether it runs."""
+        return self.is_real and Path("/run/systemd/system").is_dir()
+
+    def systemctl(self, *words: str) -> None:
+        if self.has_systemd:
+            run("systemctl", *words)
+
+    def service_is(self, state: str) -> bool:
+        """`state`: active or failed."""
+        return self.has_systemd and succeeds("systemctl", f"is-{state}", "--quiet", UNIT)
+
+    def enable_service(self) -> None:
+        """Also works while an image of a machine is built."""
+        if self.is_real and shutil.which("systemctl"):
+            run("systemctl", "enable", UNIT)
+
+    def start_service(self, verb: str, *, advice: str = "") -> None:
+        """`verb`: start, restart or try-restart. Raises `SetupFailed` with the reason that provd gave."""
+        if self.has_systemd and not succeeds("systemctl", verb, UNIT):
+            reason = run("systemctl", "show", "--property=StatusText", "--value", UNIT).stdout.strip()
+            raise SetupFailed(f"provd does not start: {reason or 'see journalctl -u provd'}{advice}")
