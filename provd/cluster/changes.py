@@ -31,9 +31,10 @@ from provd.cluster.status.survey import (
     read_ha_rules,
     read_ha_services,
     read_online_nodes,
+    read_replication,
 )
 from provd.config.provisioning import SshSection
-from provd.domain.cluster.cluster import Cluster, Guest, HaService
+from provd.domain.cluster.cluster import Cluster, Guest, HaService, ReplicationJob
 from provd.domain.cluster.migration import Migrations
 from provd.domain.errors import ClusterFailed, HostKeyMismatch, SshFailed
 from provd.domain.hosts import IPAddress
@@ -122,6 +123,10 @@ class ClusterAdmin:
         """The guests of the whole cluster, as seen by a member other than `avoid`."""
         member = await self._connection.member(password, avoid={avoid})
         return await read_guests(member)
+
+    async def replication_jobs(self, password: Secret | None, *, avoid: str) -> Sequence[ReplicationJob]:
+        member = await self._connection.member(password, avoid={avoid})
+        return await read_replication(member, await read_guests(member))
 
     async def free_members(self, password: Secret | None, *, avoid: str) -> Sequence[str]:
         """Other members that guests can move to."""

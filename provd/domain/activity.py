@@ -186,6 +186,8 @@ class Event(StrEnum):
     """It was removed from HA rules, or could not be."""
     CLUSTER_LEFT = "cluster.left"
     """No member lists it any more."""
+    CLUSTER_REPLICATION = "cluster.replication"
+    """Replication to it was suspended, runs, or is complete again."""
     CLUSTER_UNDO = "cluster.undo"
     """Leftovers of a failed or cancelled operation."""
 

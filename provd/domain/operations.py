@@ -131,6 +131,10 @@ class OperationOptions:
     machine: Identity | None = None
     """Of that member, if it has the MAC address of the host."""
     safeguards: Safeguards = Safeguards()
+    qdevice: bool = False
+    """The cluster has one."""
+    replication: bool = False
+    """provd suspends and completes the replication jobs of that member."""
     restore: Restore = Restore.ESSENTIALS
     kept_address: StaticAddress | None = None
     """The address of that member, which becomes an option of the host."""

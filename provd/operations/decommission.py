@@ -71,6 +71,8 @@ class DecommissionStarter:
         if isinstance(survey, str):
             raise ClusterFailed(f"provd cannot ask the cluster: {survey}")
         _check_machine(host, lookup, wipe=wipe)
+        if survey is not None and member is not None and member.online:
+            _check_nothing_counts_on(member, survey)
         disks = self._fleet.store.read(lambda db: known_disks(db, host.id)) if wipe else None
         wanted = Safeguards(no_guests=wipe or (member is not None and member.online))
         options = OperationOptions(member=member, drain=self._drain, disks=disks, safeguards=wanted)
@@ -118,6 +120,20 @@ def _check_machine(host: Host, lookup: Lookup, *, wipe: bool) -> None:
         raise Conflict(
             f"the member {host.hostname} has no network card {host.mac}, so provd would erase another "
             "machine. Remove it without erasing its disks, or register it with its own MAC address"
+        )
+
+
+def _check_nothing_counts_on(member: Node, survey: Survey) -> None:
+    """Raises `Conflict`. Proxmox VE can only remove a QDevice or a replica while the member is online."""
+    if survey.cluster is not None and survey.cluster.qdevice_votes:
+        raise Conflict(
+            f"the QDevice is set up for a cluster with {member.name}: run `pvecm qdevice remove` first"
+        )
+    if survey.replication is None:
+        raise Conflict(f"provd could not read the replication jobs: {survey.unseen.get('replication')}")
+    if jobs := ", ".join(job.id for job in survey.replication if job.involves(member.name)):
+        raise Conflict(
+            f"{member.name} has the replication jobs {jobs}: remove them first with `pvesr delete JOBID`"
         )
 
 

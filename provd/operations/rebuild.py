@@ -27,6 +27,8 @@ from provd.images.installer_access import InstallerAccess
 from provd.operations.runner import Operations
 from provd.preflight.checks.ceph import runs_ceph
 from provd.preflight.checks.network import kept_address
+from provd.preflight.checks.qdevice import has_qdevice
+from provd.preflight.checks.replication import jobs_of
 from provd.preflight.collect import Preflight
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport, run_checks
@@ -146,6 +148,8 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -
         kept_address=kept_address(facts),
         restore=facts.restoration.restore,
         overridden=report.blockers,
+        qdevice=has_qdevice(facts),
+        replication=facts.credentials.ssh_key and bool(jobs_of(facts)),
         safeguards=_safeguards(facts, report.blockers),
     )
 

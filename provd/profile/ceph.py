@@ -70,17 +70,27 @@ for kind in mon mgr mds; do
 done
 """
 
+# A node can have several metadata servers. `mds.NAME` is one that is not named after the node.
 _CREATE_DAEMONS = """\
 for kind; do
-    ls -d "$r/var/lib/ceph/$kind"/ceph-* >/dev/null 2>&1 || pveceph "$kind" create >&2 || exit
+    case "$kind" in
+        mds.*) [ -d "$r/var/lib/ceph/mds/ceph-${kind#*.}" ] || pveceph mds create --name "${kind#*.}" ;;
+        mds) [ -d "$r/var/lib/ceph/mds/ceph-$(hostname)" ] || pveceph mds create ;;
+        *) ls -d "$r/var/lib/ceph/$kind"/ceph-* >/dev/null 2>&1 || pveceph "$kind" create ;;
+    esac >&2 || exit
 done
 """
 
-# On the new system, as a member of the cluster.
+# On the new system, as a member of the cluster. `pveceph install` only rewrites ceph.sources, so apt could
+# prefer the release of Ceph that provd has copied from there.
 _RETURN = f"""\
 release="$1" repository="$2" host="$(hostname)"
 shift 2
 [ -e "$r/etc/pve/ceph.conf" ] || fail "the cluster has no Ceph"
+free="$r/etc/apt/sources.list.d/provd-no-subscription.sources"
+if [ -e "$free" ] && ! command -v ceph-volume >/dev/null; then
+    awk -v RS= -v ORS='\\n\\n' '!index($0, "/debian/ceph-")' "$free" >"$free.provd-new" && put "$free"
+fi
 command -v ceph-volume >/dev/null \\
     || yes | pveceph install --version "$release" --repository "$repository" >&2 || exit
 mkdir -p "$r/etc/ceph"
@@ -124,6 +134,10 @@ async def until_safe(run: Run, report: Callable[[str], Awaitable[None]]) -> Sequ
 async def stop_ceph(run: Run, osds: Sequence[str]) -> None:
     """Raises `ProfileFailed`."""
     await run_script(run, _FUNCTIONS + _LEAVE, *osds)
+
+
+def status_command() -> str:
+    return shell(f"{_FUNCTIONS}ask status --format json\n")
 
 
 def end_noout_command(node: str) -> str:

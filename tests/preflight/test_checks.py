@@ -14,6 +14,7 @@ from install_plan import PLAN
 from provd.cluster.join.rules import obstacle
 from provd.cluster.leave.rules import why_not_without
 from provd.cluster.status.machine import CEPH, RUNNING_SYSTEM
+from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, Result
 from provd.domain.cluster.cluster import (
     Certificate,
@@ -109,6 +110,7 @@ SURVEY = Survey(
     certificates=(Certificate(node="pve1", fingerprint="AA:BB", not_after=NOW + timedelta(days=700)),),
     releases={f"pve{number}": "9.1.4" for number in range(1, 6)},
 )
+JOB = ReplicationJob(id="100-0", guest=100, source="pve1", target="pve3")
 GOOD = Facts(
     restoration=Restoration(forecast=Forecast()),
     at=NOW,
@@ -446,7 +448,13 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("joining", lab(2, it=NEWCOMER), OK, "2 of 3 votes"),
     ("joining", lab(2, 1, it=NEWCOMER, quorate=False), FINAL, "pvecm status"),
     ("qdevice", GOOD, OK, ""),
-    ("qdevice", lab(5, qdevice_votes=1), BLOCKED, "1 of 6 votes"),
+    ("qdevice", lab(4, qdevice_votes=1), WARNING, "1 of 5 votes"),
+    ("qdevice", lab(4, qdevice_votes=1, qdevice_online=False), BLOCKED, "not connected"),
+    ("qdevice", evolve(lab(4, qdevice_votes=1), credentials=NO_KEY.credentials), BLOCKED, "SSH key"),
+    ("qdevice", lab(2, it=NEWCOMER, qdevice_votes=1), BLOCKED, "odd number"),
+    ("qdevice", lab(1, it=NEWCOMER, qdevice_votes=1), WARNING, "connects"),
+    ("qdevice", evolve(lab(4, qdevice_votes=1), risks=Risks(qdevice_voters={1, 2, 4})), WARNING, "connects"),
+    ("qdevice", evolve(lab(4, qdevice_votes=1), risks=Risks(qdevice_voters={1, 3, 4})), BLOCKED, "for pve2"),
     ("qdevice", seen(unseen={"qdevice_votes": "403"}), UNKNOWN, "403"),
     # --- what it carries
     ("guests", GOOD, OK, "1 guest"),
@@ -516,6 +524,16 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
             "100-0",
         )
         for source, target in (("pve3", "pve1"), ("pve1", "pve3"))
+    ),
+    ("replication", evolve(seen(replication=(JOB,)), accept_untested=("replication",)), WARNING, "suspends"),
+    ("replication", evolve(seen(replication=(JOB,)), accept_untested=("ceph",)), BLOCKED, "not tested"),
+    ("replication", evolve(seen(replication=(JOB,)), credentials=NO_KEY.credentials), BLOCKED, "SSH key"),
+    ("replication", seen(replication=(evolve(JOB, removing=True),)), BLOCKED, "being removed"),
+    (
+        "replication",
+        seen(lab(5, 1), replication=(JOB,)),
+        BLOCKED,
+        "only copy",
     ),
     ("replication", hidden("replication"), UNKNOWN, "the token may not"),
     ("ceph", GOOD, OK, ""),

@@ -52,7 +52,8 @@ def totem(request: Request) -> Any:
 
 
 def qdevice(request: Request) -> Any:
-    return request.state.qdevice
+    node = request.state.nodes.get(request.view.node)
+    return request.state.qdevice if node is None or node.qdevice else {}
 
 
 def join_info(request: Request) -> Any:

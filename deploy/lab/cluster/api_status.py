@@ -8,6 +8,7 @@ from typing import Any
 
 from deploy.lab.cluster import certificates, ha, migration, served_certificate
 from deploy.lab.cluster.network import management_address
+from deploy.lab.cluster.replication import job_row
 from deploy.lab.cluster.request import Request, fail_parameters
 from deploy.lab.cluster.state import PROFILES, ClusterNode, Guest
 from deploy.lab.cluster.tasks import Upid, exit_status
@@ -94,7 +95,7 @@ def guest_config(request: Request) -> Any:
 
 def replication(request: Request) -> Any:
     return [
-        {"id": job.id, "guest": job.guest, "source": job.source, "target": job.target, "type": "local"}
+        job_row(job)
         for job in request.state.replication
         if request.caller.may("VM.Audit", f"/vms/{job.guest}")
     ]

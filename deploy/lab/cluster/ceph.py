@@ -17,6 +17,8 @@ def ceph(machine: Machine, words: list[str]) -> int:
     match words:
         case ["--version"]:
             print("ceph version 19.2.3 (c92aebb2) squid (stable)")
+        case ["status", "--format", "json"]:
+            print(json.dumps(_status(machine)))
         case ["osd", "ls-tree", node]:
             return _list_osds(machine, node)
         case ["mgr", "stat", "--format", "json"]:
@@ -46,6 +48,8 @@ def pveceph(machine: Machine, words: list[str]) -> int:
     match words:
         case [("mon" | "mgr" | "mds") as kind, "create"]:
             machine.path(f"/var/lib/ceph/{kind}/ceph-{machine.read().hostname}").mkdir(parents=True)
+        case ["mds", "create", "--name", name]:
+            machine.path(f"/var/lib/ceph/mds/ceph-{name}").mkdir(parents=True)
         case [("mon" | "mgr" | "mds") as kind, "destroy", name]:
             machine.path(f"/var/lib/ceph/{kind}/ceph-{name}").rmdir()
         case _:
@@ -58,6 +62,21 @@ def ceph_volume(machine: Machine, words: list[str]) -> int:
     for name in _osds(machine):
         machine.path(f"/var/lib/ceph/osd/{name}").mkdir(parents=True, exist_ok=True)
     return 0
+
+
+def _status(machine: Machine) -> dict[str, object]:
+    with cluster_of(machine).edit() as state:
+        is_degraded = bool(state.ceph_recovery or state.ceph_noout)
+        state.ceph_recovery = max(state.ceph_recovery - 1, 0)
+    warning = {"severity": "HEALTH_WARN", "summary": {"message": "Degraded data redundancy"}}
+    groups = {"state_name": "active+undersized+degraded" if is_degraded else "active+clean", "count": 33}
+    return {
+        "health": {
+            "status": "HEALTH_WARN" if is_degraded else "HEALTH_OK",
+            "checks": {"PG_DEGRADED": warning} if is_degraded else {},
+        },
+        "pgmap": {"num_pgs": 33, "pgs_by_state": [groups]},
+    }
 
 
 def _list_osds(machine: Machine, node: str) -> int:

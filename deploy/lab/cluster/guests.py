@@ -9,6 +9,7 @@ from deploy.lab.cluster import ha, migration, node_offer
 from deploy.lab.cluster.api_resources import rule_row
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.pvecm import DIED
+from deploy.lab.cluster.replication import job_row
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest
 
@@ -78,6 +79,8 @@ def _get(machine: Machine, state: ClusterState, path: str) -> Any:
             ]
         case "/cluster/ha/status/current":
             return ha.status_rows(state, machine.read().hostname)
+        case "/cluster/replication":
+            return [job_row(job) for job in state.replication]
         case "/cluster/ha/rules":
             return [rule_row(order, rule) for order, rule in enumerate(state.ha_rules, 1)]
         case "/cluster/ha/groups":

@@ -73,7 +73,11 @@ def _move(state: ClusterState, resource: HaResource, target: str) -> None:
 
 
 def move_guest(state: ClusterState, vmid: int, target: str) -> None:
-    """With its HA service, if it has one."""
+    """With its HA service, if it has one. A replication job to the target turns around."""
+    for job in state.replication:
+        if job.guest == vmid:
+            job.complete = job.complete or job.target == target
+            job.source, job.target = target, job.source if job.target == target else job.target
     for guest in state.guests:
         if guest.vmid == vmid:
             guest.node = target

@@ -70,7 +70,9 @@ def add_node(state: ClusterState, request: AddRequest) -> bool:
         raise Refused(f"corosync: nodeid {nodeid} already used")
     if state.faults.addnode_errors:
         raise Refused("invalid corosync.conf", dict(state.faults.addnode_errors))
-    newcomer = ClusterNode(nodeid=nodeid, votes=votes, links=links)
+    newcomer = ClusterNode(nodeid=nodeid, votes=votes, links=links, qdevice=not state.qdevice)
+    for job in state.replication:
+        job.complete = job.complete and job.target != request.name
     if old:  # the other members know the name, but the machine is new
         newcomer.seen = old.seen
     state.nodes[request.name] = newcomer
@@ -134,10 +136,11 @@ def corosync_conf(state: ClusterState) -> str:
     interfaces = "".join(
         f"  interface {{\n    linknumber: {number}\n  }}\n" for number in link_numbers(state)
     )
+    device = "  device {\n    model: net\n    votes: 1\n  }\n" if state.qdevice else ""
     return (
         "logging {\n  debug: off\n  to_syslog: yes\n}\n\n"
         f"nodelist {{\n{nodes.removesuffix(chr(10))}}}\n\n"
-        "quorum {\n  provider: corosync_votequorum\n}\n\n"
+        f"quorum {{\n{device}  provider: corosync_votequorum\n}}\n\n"
         f"totem {{\n  cluster_name: {state.name}\n  config_version: {state.config_version}\n{interfaces}"
         "  ip_version: ipv4-6\n  link_mode: passive\n  secauth: on\n  version: 2\n}\n"
     )

@@ -65,6 +65,11 @@ def refusal(state: ClusterState, guest: Guest, target: str, *, online: bool, for
     """Why the guest does not move to this online node; empty if it does. A container is never online."""
     if not state.nodes[target].online:
         return "Can't connect to destination address using public key"
+    jobs = {job.target: job for job in state.replication if job.guest == guest.vmid}
+    if jobs and online and target not in jobs:
+        return f"Cannot live-migrate replicated VM to node '{target}' - not a replication target"
+    if target in jobs and jobs[target].error:
+        return jobs[target].error
     if guest.type == "lxc":
         return next(_container_problems(state, guest, target), "")
     return next(_machine_problems(state, guest, target, online=online, force=force), "")
@@ -113,6 +118,8 @@ def _container_problems(state: ClusterState, guest: Guest, target: str) -> Itera
 
 
 def _too_small(state: ClusterState, guest: Guest, target: str) -> Iterator[str]:
+    if any((job.guest, job.target) == (guest.vmid, target) for job in state.replication):
+        return
     for volume, options in _volumes(guest):
         storage = _storage(state, volume)
         if not storage.shared and _size(options) > storage.free.get(target, storage.size):

@@ -9,6 +9,7 @@ from deploy.lab.cluster.ha_manager import ha_manager
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.network import getent, ifreload, ip
 from deploy.lab.cluster.pveum import pveum
+from deploy.lab.cluster.replication import pvesr
 from deploy.lab.cluster.services import cluster_of, meet_members
 from deploy.lab.cluster.status import Partition, links, membership, quorum_information
 from deploy.lab.cluster.systemctl import systemctl
@@ -57,6 +58,7 @@ PROGRAMS: dict[str, Callable[[Machine, list[str]], int]] = {
     "pveceph": ceph.pveceph,
     "pvecm": pvecm.run,
     "pvesh": guests.pvesh,
+    "pvesr": pvesr,
     "pveum": pveum,
     "qm": guests.qm,
     "systemctl": systemctl,

@@ -87,6 +87,7 @@ class ClusterNode:
     cert_changed_at: float = 0.0  # Unix time
     joined_at: float = 0.0  # Unix time; 0 for a member that was always there
     firewalled: bool = False
+    qdevice: bool = True  # its corosync-qdevice runs, if the cluster has a QDevice
     profile: str | None = None  # another release than the cluster's
 
     @property
@@ -154,6 +155,9 @@ class ReplicationJob:
     guest: int
     source: str
     target: str
+    disable: bool = False
+    complete: bool = True  # the target has a replica
+    error: str = ""  # why each run fails
 
 
 @define(kw_only=True)
@@ -183,6 +187,7 @@ class ClusterState:
     mappings: dict[str, list[str]] = Factory(dict)  # resource mappings, and the nodes that have the device
     ceph_nodes: list[str] = Factory(list)  # with a monitor and an OSD each; empty: no Ceph
     ceph_noout: list[str] = Factory(list)  # nodes whose OSDs stay in while they are away
+    ceph_recovery: int = 0  # how often `ceph status` still reports degraded data
     replication: list[ReplicationJob] = Factory(list)
     qdevice: dict[str, str] = Factory(dict)  # empty: none
     management: list[str] = Factory(list)  # addresses that a new node with a firewall accepts
@@ -199,7 +204,12 @@ class ClusterState:
 
     @property
     def online_votes(self) -> int:
-        return sum(node.votes for node in self.nodes.values() if node.online) + bool(self.qdevice)
+        return sum(node.votes for node in self.nodes.values() if node.online) + any(
+            self.has_qdevice_vote(node) for node in self.nodes.values() if node.online
+        )
+
+    def has_qdevice_vote(self, node: ClusterNode) -> bool:
+        return node.qdevice and bool(self.qdevice) and self.qdevice.get("State", "Connected") == "Connected"
 
     @property
     def quorum(self) -> int:

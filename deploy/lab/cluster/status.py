@@ -23,7 +23,11 @@ class Partition:
 
     @property
     def votes(self) -> int:
-        return sum(node.votes for node in self.nodes.values()) + bool(self.state.qdevice)
+        return sum(node.votes for node in self.nodes.values()) + self.qdevice_votes
+
+    @property
+    def qdevice_votes(self) -> int:
+        return int(self.me in self.nodes and self.state.has_qdevice_vote(self.nodes[self.me]))
 
     @property
     def quorate(self) -> bool:
@@ -69,11 +73,14 @@ def membership(partition: Partition, *, by_address: bool) -> str:
     for name, node in partition.nodes.items():
         nodeid = f"0x{node.nodeid:08x}" if by_address else f"{node.nodeid:>10}"
         shown = node.ring0_addr if by_address else name
-        column = f" {'A,V,NMW':>10}" if qdevice else ""
+        flags = "A,V,NMW" if partition.state.has_qdevice_vote(node) else "A,NV,NMW" if node.qdevice else "NR"
+        column = f" {flags:>10}" if qdevice else ""
         local = " (local)" if name == partition.me else ""
         lines.append(f"{nodeid} {node.votes:>10}{column} {shown}{local}")
     if qdevice:
-        lines.append(f"{'0x00000000' if by_address else '         0'} {1:>10}            Qdevice")
+        lines.append(
+            f"{'0x00000000' if by_address else '         0'} {partition.qdevice_votes:>10}            Qdevice"
+        )
     return "Membership information\n----------------------\n" + "".join(f"{line}\n" for line in lines)
 
 

@@ -2,7 +2,7 @@
 
 import sys
 
-from deploy.lab.cluster import services
+from deploy.lab.cluster import qdevice, services
 from deploy.lab.cluster.machine import Machine
 
 STARTS = ("start", "restart", "reload-or-restart", "try-restart")
@@ -16,6 +16,8 @@ def systemctl(machine: Machine, words: list[str]) -> int:
     quiet = "-q" in words or "--quiet" in words
     if verb in ("is-active", "is-failed", "is-enabled"):
         return _tell(machine, verb, names, quiet)
+    if names == [qdevice.UNIT] and verb in (*STARTS, "stop"):
+        return qdevice.switch(machine, on=verb != "stop")
     ours = [name for name in names if name in services.UNITS]
     if verb in ("disable", "mask", "enable", "unmask"):
         enabled = verb in ("enable", "unmask")

@@ -101,6 +101,11 @@ async def _lower_expected_votes(context: OperationContext, admin: ClusterAdmin, 
         raise ClusterFailed(
             f"{node} cannot be removed while the cluster has no quorum: bring {', '.join(missing)} back"
         )
+    if rest.qdevice_votes and not rest.qdevice_online:
+        # It may be voting for the other half. Its vote would also be expected again after the removal.
+        raise ClusterFailed(
+            f"{node} cannot be removed while the cluster has no quorum: bring the QDevice back"
+        )
     votes = rest.votes_without()
     try:
         await admin.expect_votes(votes, avoid=node, password=context.password)

@@ -21,6 +21,8 @@ class Volume:
     """`storage:volume`, or a path on the node."""
     size: int
     shared: bool
+    replicate: bool = True
+    """A replication job of the guest includes it, if it is on ZFS."""
 
     @property
     def storage(self) -> str:
@@ -48,6 +50,7 @@ class GuestConfig:
                 options.get("volume") or options.get("file", ""),
                 int(float(size[1]) * (1 << _UNITS[size[2]])) if size else 0,
                 options.get("shared") == "1",
+                options.get("replicate") not in ("0", "no", "off", "false"),
             )
 
     @property

@@ -231,13 +231,18 @@ def judge_ha(survey: Survey) -> Iterator[Check]:
 def judge_qdevice(cluster: Cluster) -> Iterator[Check]:
     if not cluster.qdevice_votes:
         return
-    yield warning(
-        "QDevice",
-        "The cluster has a QDevice." if cluster.qdevice_online else "The QDevice is not connected.",
-        f"{cluster.qdevice_votes} of {cluster.expected_votes} votes",
-        "Before members join or leave, run `pvecm qdevice remove`, and `pvecm qdevice setup ADDRESS` "
-        "afterwards.",
-    )
+    votes = f"{cluster.qdevice_votes} of {cluster.expected_votes} votes"
+    if not cluster.qdevice_online:
+        yield warning(
+            "QDevice", "The QDevice is not connected.", votes, "Start corosync-qnetd on its server."
+        )
+    else:
+        yield warning(
+            "QDevice",
+            "The cluster has a QDevice. Members can be rebuilt, but their number must not change.",
+            votes,
+            "Before you add or remove one, run `pvecm qdevice remove`.",
+        )
 
 
 # --- changes ----------------------------------------------------------------------------------------

@@ -18,7 +18,8 @@ from provd.cluster.ssh.shell import shell
 from provd.cluster.status.affinity import RuleRow, StatusRow, affinities
 from provd.cluster.status.capacity import OpenNode, read_capacities
 from provd.cluster.status.guest_config import GuestConfig
-from provd.domain.cluster.cluster import Guest
+from provd.cluster.status.survey_parse import JobRow
+from provd.domain.cluster.cluster import Guest, ReplicationJob
 from provd.domain.cluster.migration import Migration, Migrations
 from provd.domain.text.untrusted_json import one_line
 
@@ -56,6 +57,7 @@ done
 """
 
 _RESOURCES, _STORAGES, _HA_STATUS = "/cluster/resources", "/storage", "/cluster/ha/status/current"
+_REPLICATION = "/cluster/replication"
 _HA_RULES = ("/cluster/ha/rules", "/cluster/ha/groups")
 """A release may have only one of them."""
 
@@ -162,7 +164,7 @@ async def read_migrations(open_node: OpenNode, node: str, guests: Sequence[Guest
 def migrations_command(node: str, guests: Sequence[Guest]) -> str:
     """The command that asks `node` how its guests can move."""
     machines = (_preconditions_path(guest) for guest in guests if guest.kind == "qemu")
-    return shell(_ASK, _GET_ALL, node, _RESOURCES, _STORAGES, _HA_STATUS, *_HA_RULES, *machines)
+    return shell(_ASK, _GET_ALL, node, _RESOURCES, _STORAGES, _HA_STATUS, _REPLICATION, *_HA_RULES, *machines)
 
 
 def _preconditions_path(guest: Guest) -> str:
@@ -176,9 +178,10 @@ def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
     used = {row.vmid: max(row.mem, row.memhost) for row in resources}
     offered = [path for path in _HA_RULES if answers.text(path).startswith("[")]
     rules = [rule for path in offered or _HA_RULES for rule in answers.table(RuleRow, path)]
+    jobs = [row.job(answers.asked) for row in answers.table(JobRow, _REPLICATION)]
     try:
         return Migrations(
-            each=[_migration(guest, answers, storages, used.get(guest.vmid, 0)) for guest in guests],
+            each=[_migration(guest, answers, storages, used.get(guest.vmid, 0), jobs) for guest in guests],
             room={(row.node, row.storage): max(row.maxdisk - row.disk, 0) for row in storages},
             inactive=frozenset((row.node, row.storage) for row in storages if row.status != "available"),
             services=affinities(answers.table(StatusRow, _HA_STATUS), rules),
@@ -187,23 +190,33 @@ def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
         raise unexpected(answers.asked, f"unreadable data about its guests: {exc}") from exc
 
 
-def _migration(guest: Guest, answers: Answers, storages: Sequence[ResourceRow], used: int) -> Migration:
+def _migration(
+    guest: Guest, answers: Answers, storages: Sequence[ResourceRow], used: int, jobs: Sequence[ReplicationJob]
+) -> Migration:
     config = GuestConfig.parse(answers.text(f"{guest.vmid}.conf"))
     answer, nowhere = answers.text(_preconditions_path(guest)), Migration(guest=guest, nodes=frozenset())
     if not config.settings:
         return evolve(nowhere, obstacle="it is gone", under_way=True)
     if lock := config.settings.get("lock"):
         return evolve(nowhere, obstacle=f"it is locked ({lock})", under_way=lock == "migrate")
+    own = [job for job in jobs if job.guest == guest.vmid]
+    if any(job.removing for job in own):
+        return evolve(nowhere, obstacle="its replication job is being removed: wait for that")
+    pools = {row.storage for row in storages if own and row.plugintype == "zfspool"}
+    replicated = {one.name for one in config.volumes() if one.replicate and one.storage in pools}
     if guest.kind == "lxc":
-        found = _container(guest, config, storages)
+        found = _container(guest, config, storages, replicated)
     elif answer.startswith("{"):
-        found = _machine(guest, json.loads(answer), storages, answers.asked)
+        found = _machine(guest, json.loads(answer), storages, replicated, answers.asked)
     else:
         return evolve(nowhere, obstacle=one_line(answer) or "it is gone")
-    return evolve(found, needs=config.needs((used or config.memory) if found.runs else 0))
+    needs = config.needs((used or config.memory) if found.runs else 0)
+    return evolve(found, needs=needs, replicas=frozenset(job.target for job in own))
 
 
-def _machine(guest: Guest, data: Any, storages: Sequence[ResourceRow], asked: str) -> Migration:
+def _machine(
+    guest: Guest, data: Any, storages: Sequence[ResourceRow], replicated: Collection[str], asked: str
+) -> Migration:
     """How a virtual machine can move, from its preconditions."""
     said = parse(Preconditions, data, asked)
     if not said.running or guest.status == "stopped":  # The status in the list is some seconds old.
@@ -220,14 +233,14 @@ def _machine(guest: Guest, data: Any, storages: Sequence[ResourceRow], asked: st
     for disk in said.local_disks:
         if disk.cdrom and not disk.is_cloudinit:
             obstacles.append(f"{disk.volid} is in its CD drive: eject it")
-        elif disk.referenced_in_snapshot and not disk.is_vmstate:
+        elif disk.referenced_in_snapshot and not disk.is_vmstate and disk.volid not in replicated:
             reasons.append(f"{disk.volid} has snapshots")
     volumes = {disk.volid: disk.size for disk in said.local_disks if not disk.cdrom}
     snapshots = {disk.volid for disk in said.local_disks if disk.referenced_in_snapshot}
     return Migration(
         guest=guest,
         nodes=frozenset([*said.allowed_nodes, *only_by_ha]),
-        copied=_by_storage(volumes),
+        copied=_by_storage(volumes, replicated),
         shutdown=", ".join(reasons) if said.running else "",
         obstacle="; ".join([*obstacles, *_fixed_volumes(guest, volumes, snapshots, storages)]),
     )
@@ -239,7 +252,9 @@ def _only_other_services(why: Mapping[str, Any]) -> bool:
     return len(why) == 1 and causes == {"resource-affinity"}
 
 
-def _container(guest: Guest, config: GuestConfig, storages: Sequence[ResourceRow]) -> Migration:
+def _container(
+    guest: Guest, config: GuestConfig, storages: Sequence[ResourceRow], replicated: Collection[str]
+) -> Migration:
     """How a container can move, from its configuration."""
     volumes, obstacles = {}, []
     nodes = {row.node for row in storages}
@@ -256,16 +271,17 @@ def _container(guest: Guest, config: GuestConfig, storages: Sequence[ResourceRow
     return Migration(
         guest=guest,
         nodes=frozenset(nodes),
-        copied=_by_storage(volumes),
+        copied=_by_storage(volumes, replicated),
         shutdown="it is a container" if guest.status != "stopped" else "",
         obstacle="; ".join([*obstacles, *_fixed_volumes(guest, volumes, snapshots, storages)]),
     )
 
 
-def _by_storage(volumes: Mapping[str, int]) -> Mapping[str, int]:
+def _by_storage(volumes: Mapping[str, int], replicated: Collection[str]) -> Mapping[str, int]:
     sizes = Counter[str]()
     for volume, size in volumes.items():
-        sizes[volume.partition(":")[0]] += size
+        if volume not in replicated:
+            sizes[volume.partition(":")[0]] += size
     return sizes
 
 

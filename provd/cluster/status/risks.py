@@ -8,6 +8,7 @@ from types import MappingProxyType
 from attrs import frozen
 
 from provd.cluster.ssh.shell import shell
+from provd.cluster.status import qdevice
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.ssh import Completed
@@ -25,7 +26,7 @@ key() {
 say root "$(source_of "$r/")"
 
 [ -r "$r/etc/pve/corosync.conf" ] || { echo "/etc/pve/corosync.conf cannot be read" >&2; exit 1; }
-if grep -q '^[[:space:]]*device[[:space:]]*{' "$r/etc/pve/corosync.conf"; then say qdevice yes; fi
+if has_qdevice; then say qdevice $(voter_ids); fi
 for file in "$r/etc/pve/nodes/$1"/qemu-server/*.conf "$r/etc/pve/nodes/$1"/lxc/*.conf; do
     [ ! -e "$file" ] || say guest "$(basename "$file" .conf)"
 done
@@ -66,6 +67,8 @@ class Risks:
     guests: frozenset[int] = frozenset()
     qdevice: bool = False
     """One is configured. The API only shows it if its service runs on the node that answers."""
+    qdevice_voters: frozenset[int] = frozenset()
+    """The IDs of the nodes that get its vote."""
     keys: Mapping[str, str] = MappingProxyType({})
     """Key files on the system disk, by the encrypted volume that needs them."""
     ceph_services: frozenset[str] = frozenset()
@@ -78,7 +81,7 @@ class Risks:
 
 
 def risks_command(node: str) -> str:
-    return shell(_READ, node)
+    return shell(qdevice.FUNCTIONS + _READ, node)
 
 
 def parse_risks(done: Completed) -> Risks:
@@ -94,6 +97,7 @@ def parse_risks(done: Completed) -> Risks:
     return Risks(
         guests=frozenset(int(vmid) for vmid in found["guest"] if vmid.isdecimal()),
         qdevice=bool(found["qdevice"]),
+        qdevice_voters=qdevice.parse_ids(" ".join(found["qdevice"])),
         keys=_lost_keys(found["key"], "".join(found["root"])),
         ceph_services=frozenset(found["ceph"] if found["version"] else ()),
         ceph_release=release[1] if release is not None else "",

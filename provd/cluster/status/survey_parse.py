@@ -92,6 +92,19 @@ class JobRow:
     guest: int
     source: str = ""
     target: str
+    disable: bool = False
+    remove_job: str = ""
+
+    def job(self, home: str) -> ReplicationJob:
+        """`home` is the node of the guest. If HA has recovered it on the target, the job turns around."""
+        return ReplicationJob(
+            id=self.id,
+            guest=self.guest,
+            source=home,
+            target=self.source if home == self.target and self.source else self.target,
+            disabled=self.disable,
+            removing=bool(self.remove_job),
+        )
 
 
 @frozen(kw_only=True)
@@ -275,15 +288,10 @@ def _without_priorities(nodes: str) -> tuple[str, ...]:
 
 
 def parse_replication(data: object, guests: Iterable[Guest], asked: str) -> tuple[ReplicationJob, ...]:
-    """Parse `/cluster/replication`. Jobs that never ran have no source; it is the node of the guest."""
+    """Parse `/cluster/replication`."""
     homes = {guest.vmid: guest.node for guest in guests}
     found = [parse(JobRow, row, asked) for row in rows(data, asked)]
-    return tuple(
-        ReplicationJob(
-            id=row.id, guest=row.guest, source=row.source or homes.get(row.guest, ""), target=row.target
-        )
-        for row in found
-    )
+    return tuple(row.job(homes.get(row.guest, row.source)) for row in found)
 
 
 def parse_storages(data: object, asked: str) -> tuple[Storage, ...]:

@@ -124,7 +124,21 @@ class ReplicationJob:
     """`100-0`."""
     guest: int
     source: str
+    """The node of the guest."""
     target: str
+    disabled: bool = False
+    removing: bool = False
+    """It removes its replica and then itself."""
+
+    @property
+    def is_active(self) -> bool:
+        return not self.disabled and not self.removing
+
+    def involves(self, node: str) -> bool:
+        return node.lower() in (self.source.lower(), self.target.lower())
+
+    def __str__(self) -> str:
+        return f"{self.id} ({self.source} to {self.target})"
 
 
 @frozen(kw_only=True)

@@ -93,7 +93,9 @@ class Migration:
     """Those that have its storages and its mapped devices. They can be offline."""
     needs: Needs = Needs()
     copied: Mapping[str, int] = field(factory=dict)
-    """Bytes on local storages, by storage."""
+    """Bytes on local storages that are not replicated, by storage."""
+    replicas: frozenset[str] = frozenset()
+    """The targets of its replication jobs. If it has any, it can only move to one of them."""
     shutdown: str = ""
     """Why it cannot move while it runs. Empty: it can, or it does not run."""
     obstacle: str = ""

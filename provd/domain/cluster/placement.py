@@ -154,6 +154,8 @@ class _Planner:
             return f"{name}: {error}"
         if name not in one.nodes:
             return f"{name} lacks some of its storages and devices"
+        if one.replicas and name not in one.replicas:
+            return f"no job replicates it to {name}"
         if name not in self._known:
             return f"provd could not ask {name} ({self._found.capacities.get(name, 'it is offline')})"
         inactive = [key for key in sorted(one.needs.storages) if (name, key) in self._found.inactive]

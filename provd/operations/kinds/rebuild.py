@@ -20,7 +20,19 @@ from provd.images.installer_mode import installer_of
 from provd.installer import memory
 from provd.operations import inventory_outbox
 from provd.operations.kinds.definition import Definition, Phase
-from provd.operations.steps import boot, ceph, guests, join, leave, restore, set_up, snapshot, temporary_key
+from provd.operations.steps import (
+    boot,
+    ceph,
+    guests,
+    join,
+    leave,
+    qdevice,
+    replication,
+    restore,
+    set_up,
+    snapshot,
+    temporary_key,
+)
 from provd.operations.steps.context import Context, Services
 from provd.operations.steps.step import Step
 from provd.progress.timeline import MILESTONES
@@ -33,6 +45,7 @@ PREPARE = (
     snapshot.SNAPSHOT,
     guests.START_MAINTENANCE,
     guests.MOVE_GUESTS,
+    replication.SUSPEND_REPLICATION,
     ceph.STOP_CEPH,
     leave.RELEASE_FOR_REBUILD,
 )
@@ -53,13 +66,16 @@ BEFORE_JOIN = (
 AFTER_JOIN = (
     restore.SDN,
     join.FINISH_JOIN,
+    qdevice.CONNECT_QDEVICE,
     ceph.START_CEPH,
     restore.SERVICES,
     set_up.FINISH_PROFILE,
     restore.COMPARE,
     temporary_key.REMOVE_KEY,
+    replication.RESUME_REPLICATION,
     guests.END_MAINTENANCE,
     guests.RETURN_GUESTS,
+    ceph.WAIT_FOR_CEPH,
 )
 
 

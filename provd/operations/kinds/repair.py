@@ -9,7 +9,7 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, OperationOptions
 from provd.operations.kinds.definition import Definition, Phase
-from provd.operations.steps import ceph, guests, restore, set_up
+from provd.operations.steps import ceph, guests, qdevice, replication, restore, set_up
 from provd.operations.steps.context import Services
 from provd.operations.steps.step import Step
 from provd.store import leftovers
@@ -22,12 +22,15 @@ REPAIRS = (
     restore.FILES,
     restore.NETWORK,
     restore.SDN,
+    qdevice.CONNECT_QDEVICE,
     *SET_UP,
     restore.SERVICES,
     restore.COMPARE,
     ceph.END_NOOUT,
+    replication.RESUME_REPLICATION,
     guests.END_MAINTENANCE,
     guests.RETURN_GUESTS,
+    ceph.WAIT_FOR_CEPH,
 )
 """The steps that can resolve a leftover on a running member, in order."""
 

@@ -13,6 +13,7 @@ from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
 from provd.profile import ceph
 from provd.profile.apply import take_steps
+from provd.profile.ceph_health import until_healthy
 from provd.profile.steps import ceph_step
 from provd.store.cluster import safeguards
 
@@ -124,10 +125,24 @@ async def _start(context: Context) -> str:
         await _end_noout(context)
         result = "the old system reported no Ceph services"
     else:
+        await context.include(WAIT_FOR_CEPH.name)
+        if context.plans(WAIT_FOR_CEPH.name):
+            await context.owe(WAIT_FOR_CEPH.name, "Ceph has not confirmed that it is healthy again.")
         step = ceph_step(context.services.profiles.of(context.host), services)
         result = await take_steps(context, context.run, [step])
     await context.resolve(END_NOOUT.name)
     return result
+
+
+async def _wait(context: Context) -> str:
+    try:
+        if context.owes(START_CEPH.name):
+            raise ProfileFailed(f"Ceph cannot recover until the services of {context.node} run")
+        health = await until_healthy(context.run, partial(context.report, Event.OPERATION_WAITS))
+    except ProfileFailed as exc:
+        raise context.incomplete(Event.PROFILE_FAILED, str(exc)) from exc
+    await context.report(Event.PROFILE_APPLIED, f"Ceph has recovered: {health}")
+    return health
 
 
 STOP_CEPH = Step(
@@ -144,5 +159,11 @@ START_CEPH = Step(
     do=_start,
     when=lambda it: it.joins and (it.options.safeguards.ceph or "start_ceph" in it.owed),
     restores=True,
+)
+WAIT_FOR_CEPH = Step(
+    name="wait_for_ceph",
+    title="Wait until Ceph is healthy",
+    do=_wait,
+    when=lambda it: START_CEPH.when(it) or (it.joins and "wait_for_ceph" in it.owed),
 )
 END_NOOUT = Step(name="end_noout", title="Clear noout in Ceph", do=_end_noout)

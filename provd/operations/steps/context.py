@@ -80,6 +80,11 @@ class Context(OperationContext):
         rows = self.fleet.store.read(lambda db: steps.of(db, self.operation.id))
         return any(row.name == step and row.outcome is Outcome.DONE for row in rows)
 
+    def plans(self, step: str) -> bool:
+        return any(
+            row.name == step for row in self.fleet.store.read(lambda db: steps.of(db, self.operation.id))
+        )
+
     async def include(self, *names: str) -> None:
         """Add later steps to the plan, if this kind of operation has them."""
         await self.fleet.change(lambda change: steps.include(change.db, self.operation.id, *names))

@@ -20,6 +20,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.operations.steps.context import Context
 from provd.operations.steps.guests import END_MAINTENANCE
+from provd.operations.steps.qdevice import plan_connection
 from provd.operations.steps.step import Step, Undo
 from provd.store import activity
 from provd.store.database import now
@@ -85,6 +86,7 @@ async def _finish(context: Context) -> None:
         return
     with join_deadline(context), suppress(AuthRefused):  # See `ClusterJoin.run`.
         await context.run(commands.finish_command(context.operation.hostname))
+        await plan_connection(context)
     with suppress(ClusterFailed):  # A removed node with this name may have been in maintenance.
         if await services.admin.is_in_maintenance(context.node, context.password):
             await context.include(END_MAINTENANCE.name)

@@ -11,6 +11,7 @@ from provd.domain.operations import Stage
 from provd.operations.steps.boot import offer_installer
 from provd.operations.steps.ceph import ceph_obstacle
 from provd.operations.steps.context import Context
+from provd.operations.steps.qdevice import qdevice_obstacle
 from provd.operations.steps.step import Step, Undo
 
 
@@ -24,7 +25,7 @@ async def _release_for_rebuild(context: Context) -> None:
     await services.leave.acquire_lock(
         await context.with_password(),
         lambda change: offer_installer(services, change, host, context.operation),
-        [lambda _: ceph_obstacle(context), services.last_check.run],
+        [lambda _: ceph_obstacle(context), lambda _: qdevice_obstacle(context), services.last_check.run],
     )
 
 

@@ -1,9 +1,8 @@
 """Whether the cluster keeps its quorum while a host leaves, is away, and joins again."""
 
-from provd.cluster.status.risks import Risks
-from provd.domain.checks import Check, blocked, impossible, ok, warning
-from provd.domain.cluster.cluster import Survey
+from provd.domain.checks import Check, impossible, ok, warning
 from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer, quorum_without
+from provd.preflight.checks.qdevice import qdevice as qdevice
 from provd.preflight.facts import Facts, listed
 
 WAIT_UNTIL_QUORATE = "Bring members back until `pvecm status` says Quorate: Yes."
@@ -111,27 +110,6 @@ def joining(facts: Facts) -> Check | None:
                 f"Bring {offline or 'more members'} back first. Remove members that are gone for good: "
                 "`pvecm delnode NAME`.",
             )
-
-
-def qdevice(facts: Facts) -> Check | None:
-    if facts.cluster is None or not isinstance(facts.survey, Survey):
-        return None
-    if "qdevice_votes" in facts.survey.unseen:
-        return facts.unreadable("qdevice", "provd could not check for a QDevice.", "qdevice_votes")
-    if not facts.cluster.qdevice_votes and isinstance(facts.risks, Risks) and facts.risks.qdevice:
-        return impossible(
-            "qdevice",
-            f"The cluster has a QDevice that {facts.survey.asked} does not report, so its votes are unknown.",
-            advice="Start corosync-qdevice there, or run `pvecm qdevice remove`.",
-        )
-    if not facts.cluster.qdevice_votes:
-        return ok("qdevice", "The cluster has no QDevice.")
-    return blocked(
-        "qdevice",
-        "The cluster has a QDevice. Proxmox VE requires its removal before nodes join or leave.",
-        f"{facts.cluster.qdevice_votes} of {facts.cluster.expected_votes} votes",
-        "Run `pvecm qdevice remove` on a member first, and `pvecm qdevice setup` again afterwards.",
-    )
 
 
 def _after_others(facts: Facts, action: str) -> str:

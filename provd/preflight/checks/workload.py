@@ -1,10 +1,11 @@
-"""What a rebuild of a member would affect: guests, HA services, replication, storage."""
+"""What a rebuild of a member would affect: guests, HA services, storage."""
 
 from collections.abc import Collection, Sequence
 
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.placement import Way, plan
+from provd.preflight.checks.replication import replication as replication
 from provd.preflight.facts import Facts, listed
 
 
@@ -176,26 +177,6 @@ def maintenance(facts: Facts) -> Check | None:
         )
     others = listed(sorted(survey.ha_maintenance)) or "none"
     return ok("maintenance", f"{facts.name} is not in HA maintenance.", f"in maintenance: {others}")
-
-
-def replication(facts: Facts) -> Check | None:
-    if (survey := _of_member(facts)) is None:
-        return None
-    if survey.replication is None:
-        return facts.unreadable("replication", "provd could not read the replication jobs.", "replication")
-    jobs = [
-        f"{job.id} ({job.source} to {job.target})"
-        for job in survey.replication
-        if facts.is_this_host(job.source) or facts.is_this_host(job.target)
-    ]
-    if not jobs:
-        return ok("replication", f"{facts.name} has no replication jobs.")
-    return blocked(
-        "replication",
-        f"{_count(len(jobs), 'replication job')} could not be removed after the rebuild: {listed(jobs)}.",
-        listed(jobs, 20),
-        "Remove them first with `pvesr delete JOBID`, and wait until they are gone.",
-    )
 
 
 def backups(facts: Facts) -> Check | None:

@@ -28,7 +28,8 @@ done >"$d/cards"
 
 if ls -d var/lib/ceph/*/ceph-* >/dev/null; then # Every node has the program.
     ceph --version | sed 's/.*) \([a-z]*\) .*/\1/'
-    ls -d var/lib/ceph/m??/ceph-* | cut -d / -f 4 | sort -u
+    ls -d var/lib/ceph/m??/ceph-* | cut -d / -f 4,5 |
+        sed "s|/ceph-$(hostname)\$||; s|^mds/ceph-|mds.|; s|/.*||" | sort -u
 fi >"$d/ceph"
 
 # Files that belong to no package, and changed configuration files. Package sources are always listed.

@@ -5,11 +5,13 @@ import subprocess
 from typing import Any
 
 import pytest
+from attrs import evolve
 
 from provd.cluster.status.capacity import RESERVE, parse_capacity
 from provd.cluster.status.migrations import Answers, migrations_command, parse_migrations
 from provd.domain.cluster.cluster import Guest
-from provd.domain.cluster.migration import Affinity, Migration, Needs
+from provd.domain.cluster.migration import Affinity, Capacity, Migration, Needs
+from provd.domain.cluster.placement import Way, plan
 from provd.domain.errors import ClusterFailed
 
 GB = 1 << 30
@@ -32,11 +34,14 @@ def disk(volid: str, **more: Any) -> dict[str, Any]:
     return {"volid": volid, "cdrom": 0, "is_cloudinit": 0, "is_vmstate": 0, "size": 8 * GB, **more}
 
 
-def parsed(answer="", config="memory: 512", kind="qemu", *, resources=(), status=(), rules=(), groups=None):
+def parsed(
+    answer="", config="memory: 512", kind="qemu", *, resources=(), status=(), rules=(), groups=None, jobs=()
+):
     guest = Guest(vmid=101, kind=kind, node="pve3", name="db", status="running")
     output = f"""
 /cluster/resources {json.dumps([*STORAGES, *resources])}
 /cluster/ha/status/current {json.dumps(status)}
+/cluster/replication {json.dumps(jobs)}
 /cluster/ha/rules {json.dumps(rules)}
 /cluster/ha/groups {json.dumps(groups)}
 /nodes/pve3/qemu/101/migrate {answer}
@@ -191,3 +196,20 @@ def test_pvesh_answers_if_the_perl_modules_fail(tmp_path):
 def test_a_strange_answer() -> None:
     with pytest.raises(ClusterFailed, match="pve3"):
         parse_migrations(Answers("sh: pvesh: not found", "pve3"), [])
+
+
+def test_a_replicated_guest_moves_live_to_its_replica_and_needs_no_space_there():
+    job = {"id": "101-0", "guest": 101, "source": "pve3", "target": "pve1"}
+    disks = [disk("tank:vm-101-disk-0", referenced_in_snapshot={"before": 1}), disk("tank:vm-101-disk-1")]
+    config = "scsi0: tank:vm-101-disk-0\tscsi1: tank:vm-101-disk-1,replicate=0"
+    found = parsed(machine(local_disks=disks), config, jobs=[job])
+    found = evolve(found, capacities=dict.fromkeys(("pve1", "pve2"), Capacity(memory=GB)))
+    assert found.each[0].copied == {"tank": 8 * GB}
+    assert [(one.way, one.target) for one in plan(found, ["pve1", "pve2"])] == [(Way.MOVES, "pve1")]
+    assert plan(found, ["pve2"])[0].reason == "no job replicates it to pve2"
+    assert "being removed" in parsed(machine(), jobs=[job | {"remove_job": "full"}]).each[0].obstacle
+
+
+def test_a_job_turns_around_when_ha_has_recovered_its_guest_on_the_target():
+    job = {"id": "101-0", "guest": 101, "source": "pve1", "target": "pve3"}
+    assert parsed(machine(), jobs=[job]).each[0].replicas == {"pve1"}

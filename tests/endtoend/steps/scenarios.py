@@ -2,7 +2,8 @@
 
 import trio
 
-from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.cluster import qdevice
+from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob
 from deploy.lab.machine import data_disks
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Phase
@@ -69,7 +70,13 @@ class Scenario:
 
 
 class Rebuild(Scenario):
-    """The member also runs Ceph, and has a ZFS pool."""
+    """The member also runs Ceph and has a ZFS pool. Its cluster has a QDevice, and replicates a guest."""
+
+    async def set_up(self):
+        await super().set_up()
+        qdevice.set_up(self.world.cluster)
+        with self.world.cluster.edit() as state:
+            state.replication = [ReplicationJob(id="101-0", guest=101, source=NAME, target="pve2")]
 
     def fill_disks(self):
         self.data = {
@@ -105,6 +112,8 @@ class Rebuild(Scenario):
         assert ((await self.host())["state"], await self.leftovers()) == ("ready", {})
         assert (cluster.nodes[NAME].online, cluster.nodes[NAME].nodeid) == (True, NODEID)
         assert {guest.node for guest in cluster.guests} == {NAME}
+        assert cluster.replication == [ReplicationJob(id="101-0", guest=101, source=NAME, target="pve2")]
+        assert cluster.nodes[NAME].qdevice
         assert all(data_disks.is_in_use(self.machine, disk) for disk in self.data)
         assert not (self.machine.root / "root/.ssh/authorized_keys2").exists()
         assert self.world.rows("SELECT id FROM snapshots WHERE pinned") == []

@@ -119,8 +119,12 @@ async def check_promises(scenario):
         cluster, left = world.cluster.read(), await scenario.leftovers()
         assert not cluster.ha_maintenance or "end_maintenance" in left
         assert not cluster.ceph_noout or "end_noout" in left
+        assert all(job.complete and not job.disable for job in cluster.replication) or (
+            "resume_replication" in left
+        )
         for guest in cluster.guests:
             assert guest.node == NAME or str(guest.vmid) in " ".join(left.values())
         if state == "ready":
             assert cluster.nodes[NAME].online
+            assert cluster.nodes[NAME].qdevice or "connect_qdevice" in left
             assert left or all(is_in_use(machine, disk) for disk in scenario.data)
