@@ -20,6 +20,7 @@ Command = TypeVar("Command", bound=Callable[..., Any])
 
 SYMBOLS: Mapping[str, tuple[str, str]] = {
     "ok": ("✓", "green"),
+    "note": ("i", "cyan"),
     "warning": ("!", "yellow"),
     "unknown": ("?", "yellow"),
     "blocked": ("✗", "red"),
@@ -154,7 +155,7 @@ def check_lines(checks: Sequence[Mapping[str, Any]], width: int) -> Iterator[str
     name = max((len(check["name"]) for check in checks), default=0)
     indent = " " * (name + 4)
     for check in checks:
-        symbol, colour = SYMBOLS[check["result"]]
+        symbol, colour = SYMBOLS["note" if check.get("note") else check["result"]]
         message = folded(check["message"], width - len(indent), indent)
         yield f"{click.style(symbol, fg=colour)} {check['name']:{name}}  {message}"
         if evidence := check["evidence"]:

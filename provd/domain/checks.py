@@ -37,6 +37,11 @@ class Check:
         """Whether a rebuild does not start, unless it is forced."""
         return self.result in (Result.BLOCKED, Result.UNKNOWN)
 
+    @property
+    def is_note(self) -> bool:
+        """Whether it is a warning about which the operator can do nothing."""
+        return self.result is Result.WARNING and not self.advice
+
 
 def ok(name: str, message: str, evidence: str = "") -> Check:
     return Check(name, Result.OK, message, evidence)

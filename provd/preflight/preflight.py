@@ -95,8 +95,10 @@ class PreflightReport:
         if self.blockers:
             names = ", ".join(check.name for check in most_urgent_first(self.blockers))
             return f"Blocked: {self.hostname} cannot be {self.participle} now ({names})."
-        if self.verdict is Result.WARNING:
+        if any(check.result is Result.WARNING and not check.is_note for check in self.checks):
             return f"Warning: {self.hostname} can be {self.participle}, but read the warnings first."
+        if self.verdict is Result.WARNING:
+            return f"{self.hostname} can be {self.participle}."
         return f"OK: {self.hostname} can be {self.participle}."
 
     @property

@@ -4,6 +4,8 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Annotated, TypedDict
 
+from attrs import evolve
+
 from provd.domain.checks import Check, CheckView, Result, check_view
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
@@ -19,6 +21,8 @@ from provd.store.database import timestamp
 class PreflightCheckView(CheckView):
     overridable: bool
     """A rebuild can be started anyway, with the host's name in `force`."""
+    note: bool
+    """A warning that only informs: there is nothing to do about it."""
 
 
 class ForecastItemView(TypedDict):
@@ -52,6 +56,11 @@ class PreflightView(TypedDict):
     """The same disks with model and size, if known."""
     serials: Sequence[str]
     """The same disks by serial number, for `disks` of the request. Empty: not all are known."""
+    member: bool
+    """The cluster lists the host."""
+    guests: Sequence[str]
+    """On that member, as far as they are known."""
+    can_move_guests: bool
     drain: bool
     can_drain: bool
     restart_guests: bool
@@ -80,6 +89,9 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "erases": erases,
         "disks": [disk.detailed for disk in selection.chosen] or erases,
         "serials": serials if all(serials) else [],
+        "member": facts.member is not None,
+        "guests": [f"{guest.vmid} {guest.name}".strip() for guest in facts.guests],
+        "can_move_guests": evolve(facts, drain=True).drains,
         "drain": facts.drain,
         "can_drain": facts.credentials.ssh_key and facts.member is not None,
         "restart_guests": facts.restart_guests,
@@ -93,7 +105,7 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
 
 
 def preflight_check_view(check: Check) -> PreflightCheckView:
-    return {**check_view(check), "overridable": check.blocks and not check.final}
+    return {**check_view(check), "overridable": check.blocks and not check.final, "note": check.is_note}
 
 
 def _forecast_view(found: Forecast) -> ForecastView:

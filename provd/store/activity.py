@@ -244,3 +244,17 @@ def _activity(row: sqlite3.Row) -> Activity:
         before=State(row["before"]) if row["before"] else None,
         after=State(row["after"]) if row["after"] else None,
     )
+
+
+def cancelled_untouched(db: Db, host_id: HostId) -> bool:
+    """Whether its last operation was cancelled, and it has been neither installed nor a member."""
+    row = db.execute(
+        """SELECT 1
+            WHERE (SELECT outcome FROM operations WHERE host_id = ?1 ORDER BY id DESC LIMIT 1) = 'cancelled'
+              AND EXISTS (SELECT 1 FROM activity WHERE host_id = ?1 AND before = 'registered')
+              AND NOT EXISTS (SELECT 1 FROM activity WHERE host_id = ?1 AND after IN ('installing', 'ready'))
+              AND NOT EXISTS (SELECT 1 FROM operations JOIN departures ON id = operation_id
+                               WHERE host_id = ?1)""",
+        (host_id,),
+    ).fetchone()
+    return row is not None

@@ -6,6 +6,7 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.domain.errors import Conflict, NotFound
+from provd.domain.hosts import HostId
 from provd.domain.installation.products import Product
 from provd.store.database import Db, moment, timestamp
 
@@ -138,3 +139,18 @@ def _image(row: sqlite3.Row) -> Image:
         imported_at=moment(row["imported_at"]),
         is_default=bool(row["is_default"]),
     )
+
+
+def installed(db: Db) -> dict[HostId, Image]:
+    """The image of each host's last rebuild, if that has installed it."""
+    rows = db.execute(
+        """SELECT h.id AS host_id, images.* FROM hosts AS h
+            CROSS JOIN operations AS o ON o.id =
+                  (SELECT id FROM operations WHERE host_id = h.id AND kind = 'rebuild'
+                    ORDER BY id DESC LIMIT 1)
+            CROSS JOIN images ON images.id = o.image_id
+            WHERE EXISTS (SELECT 1 FROM steps
+                           WHERE operation_id = o.id AND name = 'install' AND outcome = 'done')
+        """
+    )
+    return {row["host_id"]: _image(row) for row in rows}

@@ -21,6 +21,7 @@ from provd.store import activity
 from provd.store.database import Store, now
 from provd.web.http import assets
 from provd.web.json_views import View, activity_view, rfc3339
+from provd.web.words import kind_words, prose, state_words
 
 RECENT = 50
 """Maximum rows in short lists."""
@@ -148,6 +149,9 @@ def environment() -> Environment:
         "roughly": roughly,
         "bytes": size,
         "capitalized": capitalized,
+        "state": state_words,
+        "kind": kind_words,
+        "prose": prose,
         "group": group,
         "place": place,
         "step": lambda state: f"step {REBUILD_STATES.index(state) + 1} of {len(REBUILD_STATES)}",
@@ -161,7 +165,7 @@ def environment() -> Environment:
 
 def group(host: View) -> str:
     """The filter on the hosts page that `host` belongs to."""
-    if host["attention"] in ("paused", "machine", "disks", "password", "late", "leftovers"):
+    if host["attention"] in ("paused", "machine", "disks", "password", "late", "leftovers", "queued"):
         return "waiting"
     return str(host["state"]) if host["state"] in SETTLED else "working"
 
@@ -193,7 +197,7 @@ def roughly(seconds: float) -> str:
 
 
 def due(seconds: float) -> str:
-    return f"{duration(seconds)} left" if seconds >= 0 else f"overdue for {duration(-seconds)}"
+    return f"times out in {duration(seconds)}" if seconds >= 0 else f"overdue for {duration(-seconds)}"
 
 
 def _seconds(since: str, until: str) -> float:

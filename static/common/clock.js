@@ -31,7 +31,7 @@ function showDue(element) {
   const { due } = element.dataset;
   const left = due ? Date.parse(due) - now() : 0;
   element.toggleAttribute("data-late", left < 0);
-  setText(element, !due ? "" : left < 0 ? `overdue for ${duration(-left)}` : `${duration(left)} left`);
+  setText(element, !due ? "" : left < 0 ? `overdue for ${duration(-left)}` : `times out in ${duration(left)}`);
 }
 
 function showPace(element) {

@@ -51,17 +51,18 @@ function say(id, result, sentence) {
 // What blocks the rebuild and how to fix it, or else the warnings.
 function why(checks) {
   const blocking = checks.filter(({ result }) => result === "blocked" || result === "unknown");
-  const warnings = checks.filter(({ result }) => result === "warning");
+  const warnings = checks.filter(({ result, note }) => result === "warning" && !note);
   return (blocking.length ? blocking.flatMap(({ message, advice }) => [message, advice]) : warnings.map(({ message }) => message))
     .filter(Boolean).join(" ");
 }
 
 // Blocked hosts are left out. To force one, use its own page.
 function judge(id, { verdict, erases, checks }) {
-  const words = { ok: "OK", warning: `Warning: ${why(checks)}` };
+  const notes = checks.filter(({ note }) => note).map(({ message }) => message);
+  const words = { ok: "OK", warning: [why(checks) && `Warning: ${why(checks)}`, ...notes].join(" ").trim() };
   const goes = verdict in words;
-  setText(part(rowOf(id), "bulk-disks"), goes ? `wipes ${erases.join(", ")}` : "");
-  say(id, verdict, words[verdict] ?? `Left out: ${why(checks)}`);
+  setText(part(rowOf(id), "bulk-disks"), goes ? `erases ${erases.join(", ")}` : "");
+  say(id, verdict === "warning" && !why(checks) ? "note" : verdict, words[verdict] ?? `Left out: ${why(checks)}`);
   return goes;
 }
 

@@ -5,20 +5,18 @@ import { wireForm } from "../common/forms.js";
 import { merge } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
 
-const CHOICES = ["drain", "restart_guests"];
-
 export function wireRebuild(id) {
   const dialog = byId("rebuild-dialog");
   const path = `/api/hosts/${id}/rebuild`;
   let checks = 0;
-  const choices = {};
+  let choices = {};
 
   async function check() {
     const mine = ++checks;
     const form = byId("rebuild-form");
     form.dataset.checking = "";
     byId("rebuild-go").disabled = true;
-    setText(byId("verdict"), "Checking the cluster…");
+    setText(byId("verdict"), "Checking…");
     const password = form.elements.cluster_password?.value || undefined;
     try {
       const html = await fragment("POST", `${path}?dry_run=true`, { cluster_password: password, ...choices });
@@ -33,21 +31,22 @@ export function wireRebuild(id) {
   }
 
   byId("open-rebuild").addEventListener("click", () => {
-    for (const name of [...CHOICES, "accept_untested"]) delete choices[name];
-    choices.restore = byId("rebuild-restore")?.value ?? dialog.dataset.restore;
+    choices = { restore: byId("rebuild-restore")?.value ?? dialog.dataset.restore };
+    if (dialog.dataset.drain) choices.drain = true;
     check();
   });
   dialog.addEventListener("click", ({ target }) => target.closest("#check-again") && check());
   dialog.addEventListener("change", ({ target }) => {
-    if (CHOICES.includes(target.name)) choices[target.name] = target.checked;
+    if (target.name === "guests") Object.assign(choices, { drain: target.value === "move", restart_guests: false });
+    if (target.name === "restart_guests") choices.restart_guests = target.checked;
     if (target.name === "restore") choices.restore = target.value;
     if (target.name === "accept_untested") choices.accept_untested = new FormData(target.form).getAll(target.name);
-    if ([...CHOICES, "restore", "accept_untested", "cluster_password"].includes(target.name)) check();
+    if (["guests", "restart_guests", "restore", "accept_untested", "cluster_password"].includes(target.name)) check();
   });
 
   wireForm("rebuild-form", async ({ cluster_password: password, test_minutes: minutes, trust_first_machine: trust, force }) => {
     const request = { cluster_password: password || undefined, ...choices, test_minutes: Number(minutes), force };
-    request.force_only = byId("rebuild-force")?.dataset.overrides.split(",");
+    if (force) request.force_only = byId("rebuild-confirm").dataset.overrides.split(",");
     const disks = byId("erases")?.dataset.serials.match(/\S+/g) ?? undefined;
     const operation = await post(path, { ...request, disks, trust_first_machine: Boolean(trust) });
     location.assign(`/ops/${operation.id}`);

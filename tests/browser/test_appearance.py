@@ -58,7 +58,7 @@ def chosen(action: str) -> Callable[[Page], None]:
 
 def checked(page: Page) -> None:
     opened("Rebuild…")(page)
-    expect(page.get_by_role("button", name="Wipe and rebuild")).to_be_enabled()
+    expect(page.get_by_role("button", name="Erase and rebuild")).to_be_enabled()
 
 
 def several(page: Page) -> None:

@@ -18,14 +18,14 @@ def test_the_selected_disk_is_erased_and_the_next_dialog_sends_it(lab, page):
     form = page.locator("#system-disks-form")
     expect(form.get_by_label("ZFS pool tank")).not_to_be_checked()
     form.get_by_label("volume group <b>old</b>").check()
-    form.get_by_label("Type nuc1 to confirm").fill("nuc1")
+    form.get_by_label("To erase, type nuc1").fill("nuc1")
     form.get_by_role("button", name="Erase and install").click()
     expect(page.locator("#outcome")).to_contain_text("done")
     assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
 
     open_page(page, f"/hosts/{host['id']}")
     page.locator("#open-rebuild").click()
-    page.get_by_role("dialog").get_by_label("Type nuc1 to confirm").fill("nuc1")
+    page.get_by_role("dialog").get_by_label("To erase, type nuc1").fill("nuc1")
     with page.expect_request("**/rebuild") as sent:
         page.locator("#rebuild-go").click()
     assert sent.value.post_data_json["disks"] == ["S6B0NX1"]

@@ -49,7 +49,7 @@ def test_the_theme_is_saved(lab: Homelab, page: Page) -> None:
     page.goto("/doctor")
     assert page.evaluate("document.documentElement.dataset.theme") == "dark"
     assert page.evaluate(PAPER) == dark
-    page.get_by_label("Theme").select_option("System")
+    page.get_by_label("Theme").select_option("Auto theme")
     assert page.evaluate(PAPER) == light
 
 

@@ -28,7 +28,7 @@ def register(page: Page, machine: Machine) -> None:
 
 def ask_for_rebuild(page: Page, hostname: str) -> None:
     """Open the host's page and the dialog, without confirming it."""
-    page.get_by_role("button", name="Rebuild…").click()
+    page.get_by_role("button", name="Install…").click()
     dialog = page.get_by_role("dialog")
     expect(dialog.get_by_text("/dev/nvme0n1").first).to_be_visible()
     dialog.locator("[name=hostname]").fill(hostname)
@@ -37,7 +37,7 @@ def ask_for_rebuild(page: Page, hostname: str) -> None:
 def rebuild(page: Page, hostname: str) -> Json:
     """Returns the operation. Its page is open."""
     ask_for_rebuild(page, hostname)
-    page.get_by_role("dialog").get_by_role("button", name="Wipe and rebuild").click()
+    page.get_by_role("dialog").get_by_role("button", name="Erase and install").click()
     page.wait_for_url("**/ops/*")
     return {"id": int(page.url.rsplit("/", 1)[1])}
 
@@ -77,7 +77,7 @@ def test_a_rebuild_needs_the_hostname(lab: Homelab, page: Page) -> None:
     """Another name sends no request. Escape closes the dialog."""
     lab.register(lab.machine())
     open_page(page, "/hosts/1")
-    go = page.get_by_role("dialog").get_by_role("button", name="Wipe and rebuild")
+    go = page.get_by_role("dialog").get_by_role("button", name="Erase and install")
     for name in ("", "nuc2", "NUC1"):
         ask_for_rebuild(page, name)
         expect(go).to_be_enabled()  # the checks are done
@@ -103,8 +103,9 @@ def test_an_operation_is_cancelled(lab: Homelab, page: Page) -> None:
         expect(word(page.locator("#outcome"), "cancelled")).to_be_visible()
         expect(page.get_by_text("cancelled by browser session").first).to_be_visible()
     page.get_by_role("main").get_by_role("link", name="nuc1").first.click()
-    expect(word(page.locator("#status"), "failed")).to_be_visible()
-    expect(page.get_by_role("button", name="Rebuild…")).to_be_enabled()
+    expect(word(page.locator("#status"), "registered")).to_be_visible()
+    expect(page.locator("#status")).to_contain_text("Last attempt: rebuild 1 cancelled by")
+    expect(page.get_by_role("button", name="Install…")).to_be_enabled()
 
 
 def test_a_failed_join_is_retried(lab: Homelab, page: Page) -> None:

@@ -57,11 +57,11 @@ def test_a_confirmation_is_only_for_the_checked_selection(lab: Homelab, page: Pa
         page.get_by_label(name).check()
     page.get_by_role("button", name="Check the hosts").click()
     confirm = page.get_by_role("button", name="and create the cluster")
-    expect(confirm).to_have_text("Wipe 2 hosts and create the cluster")
+    expect(confirm).to_have_text("Erase 2 hosts and create the cluster")
     page.get_by_label("nuc2").uncheck()
     expect(confirm).to_have_count(0)
     page.get_by_role("button", name="Check the hosts").click()
-    expect(confirm).to_have_text("Wipe 1 host and create the cluster")
+    expect(confirm).to_have_text("Erase 1 host and create the cluster")
 
 
 def test_the_dialog_can_trust_the_first_machine(lab: Homelab, page: Page) -> None:

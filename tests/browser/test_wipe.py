@@ -20,7 +20,7 @@ def test_nothing_is_erased_if_no_disk_is_selected(lab: Homelab, page: Page, witn
     choose(page, "Erase disks…")
     dialog = page.get_by_role("dialog")
     dialog.get_by_label("Samsung SSD 980 PRO").uncheck()
-    dialog.get_by_label("Type nuc1 to confirm").fill("nuc1")
+    dialog.get_by_label("To erase, type nuc1").fill("nuc1")
     dialog.get_by_role("button", name="Erase disks").click()
     expect(dialog.get_by_role("alert")).to_contain_text("select at least one disk")
     assert lab.call("GET", f"/api/hosts/{host['id']}")["operation_id"] is None
@@ -52,14 +52,14 @@ def test_disks_are_selected_and_erased(lab: Homelab, page: Page) -> None:
     dialog = page.get_by_role("dialog")
     expect(dialog).to_contain_text("nuc1 can be erased")
     expect(dialog.locator("#wipe-steps")).to_contain_text("Verify machine and disks")
-    dialog.get_by_label("Type nuc1 to confirm").fill("nuc1")
+    dialog.get_by_label("To erase, type nuc1").fill("nuc1")
     dialog.get_by_role("button", name="Erase disks").click()
     page.wait_for_url("**/ops/*")
 
     lab.power_on(machine)
     form = page.locator("#disks-form")
     form.get_by_label("Samsung SSD 980 PRO").check()
-    form.get_by_label("Type nuc1 to confirm").fill("nuc1")
+    form.get_by_label("To erase, type nuc1").fill("nuc1")
     form.get_by_role("button", name="Erase disks").click()
     expect(page.locator("#outcome")).to_contain_text("done")
     assert machine.wipes() == 1

@@ -227,7 +227,7 @@ def test_durations_are_short(seconds: float, words: str) -> None:
 
 def test_deadlines_show_the_time_left() -> None:
     """Or the delay."""
-    assert due(61) == "1 min 1 s left"
+    assert due(61) == "times out in 1 min 1 s"
     assert due(-61) == "overdue for 1 min 1 s"
 
 

@@ -263,6 +263,7 @@ def test_checks_of_several_hosts_have_different_ids() -> None:
     """A page that is updated in place keeps open what the user has opened, by its id."""
     checks = [preflight_check_view(ok("cluster", "All members are online."))]
     host = {"hostname": "pve1", "verdict": "ok", "disks": ["/dev/sda"], "forecast": None, "checks": checks}
+    host |= {"untested": [], "accept_untested": []}
     template = environment().get_template("hosts/checked-hosts.html")
     ids = Page(template.render(checked=[host, host], confirm="renew", button="Renew")).all("id")
     assert len(ids) == len(set(ids))

@@ -72,7 +72,9 @@ def _check(facts: Facts, plan: InstallPlan, selection: DiskSelection) -> Check:
     kept = [disk for disk in known if disk not in erased]
     message = f"{_listed(erased)} will be erased" + (f"; {_listed(kept)} will be kept." if kept else ".")
     if doubts := [*_doubts(selection), *changes_to_kept(plan, kept)]:
-        return warning("disks", " ".join([message, *doubts]))
+        return warning(
+            "disks", " ".join([message, *doubts]), advice="Make sure that these are the right disks."
+        )
     return ok("disks", message)
 
 

@@ -1,7 +1,7 @@
 """The page with all hosts. Its URL has the search, filters, order and layout."""
 
 import re
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from functools import lru_cache
 from typing import cast
 from urllib.parse import urlencode
@@ -14,13 +14,16 @@ from werkzeug.datastructures import MultiDict
 
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.products import Product
+from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
+from provd.web.cluster.renewal import renewal_view
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.host import is_foreign_member, notes_of
+from provd.web.hosts.host import as_shown, notes_of
 from provd.web.hosts.host_views import HostRecord, attention_of, records_of
 from provd.web.hosts.machine_questions import questions
+from provd.web.hosts.running_system import RunningSystem, running_system
 from provd.web.json_views import View, operation_view, rfc3339, server_type_view, sighting_view
 from provd.web.operations.wipe import certificates
 from provd.web.rendering import Pages, environment, group, respond, wants_fragment
@@ -41,6 +44,8 @@ SORTS: Mapping[str, tuple[str, Callable[[View], object]]] = {
 VIEWS = ("tiles", "table")
 
 ON_A_PAGE = 200
+
+TileMacro = Callable[[View, str, RunningSystem | None], Markup]
 
 
 @frozen(kw_only=True)
@@ -108,16 +113,22 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
     def render(choice: Choice) -> str:
         page = pages.open("hosts/hosts.html")
-        everyone = {host.id: host for host in parts.store.read_cached(hosts.everyone)}
+        everyone = {host.id: as_shown(parts, host) for host in parts.store.read_cached(hosts.everyone)}
         busy = {one.host_id: one for one in parts.store.read_cached(operations.active)}
-        outlines = [outline(host, attention_of(parts, host, busy.get(host.id))) for host in everyone.values()]
+        renewal = renewal_view(parts) if (latest := parts.cluster_renewer.latest) and latest.active else None
+        queued = {one.host_id for one in latest.waiting} - busy.keys() if latest and renewal else set()
+        outlines = [
+            outline(host, "queued" if host.id in queued else attention_of(parts, host, busy.get(host.id)))
+            for host in everyone.values()
+        ]
         groups = [group(host) for host in outlines]
         named = {choice.type} - {""}
         found = choice.of(outlines)
         shown = found[ON_A_PAGE * (choice.page - 1) :][:ON_A_PAGE]
         heard = [sighting_view(seen) for seen in read(hosts.sightings)]
         return page.render(
-            tiles=tiles(parts, [everyone[cast("HostId", host["id"])] for host in shown]),
+            tiles=tiles(parts, [everyone[cast("HostId", host["id"])] for host in shown], queued),
+            renewal=renewal,
             last_page=-(-len(found) // ON_A_PAGE),
             paused=[
                 paused_view(parts, one, everyone[one.host_id])
@@ -173,33 +184,35 @@ def outline(host: Host, attention: str | None) -> View:
     }
 
 
-def tiles(parts: Parts, shown: Sequence[Host]) -> list[Markup]:
+def tiles(parts: Parts, shown: Sequence[Host], queued: Collection[HostId] = ()) -> list[Markup]:
+    """`queued`: the hosts that wait for their turn in a renewal."""
     records, notes = parts.store.read(lambda db: (records_of(db, shown), notes_of(db, shown)))
-    notes = {host.id: "Online in the cluster" for host in shown if is_foreign_member(parts, host)} | notes
     at = "" if wants_fragment() else rfc3339(now())
-    return [
-        settled_tile(record, notes.get(record.host.id, ""))
-        if not at and record.settled_view is not None
-        else tile(record.view(parts), notes.get(record.host.id, ""), at)
-        for record in records
-    ]
+
+    def of(record: HostRecord) -> Markup:
+        note, system = notes.get(record.host.id, ""), running_system(parts, record.host)
+        if system is not None and system.online and record.host.state is State.REGISTERED:
+            note = note or "Online in the cluster"
+        if record.host.id in queued:
+            return _tile_macro(at)({**record.view(parts), "attention": "queued"}, note, system)
+        if not at and record.settled_view is not None:
+            return settled_tile(record, note, system)
+        return _tile_macro(at)(record.view(parts), note, system)
+
+    return [of(record) for record in records]
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def settled_tile(record: HostRecord, note: str) -> Markup:
+def settled_tile(record: HostRecord, note: str, system: RunningSystem | None) -> Markup:
     assert record.settled_view is not None
-    return tile(record.settled_view, note, "")
-
-
-def tile(host: View, note: str, at: str) -> Markup:
-    """If `at` is empty, the browser adds the durations."""
-    return _tile_macro(at)(host, note)
+    return _tile_macro("")(record.settled_view, note, system)
 
 
 @lru_cache(maxsize=2)
-def _tile_macro(at: str) -> Callable[[View, str], Markup]:
+def _tile_macro(at: str) -> TileMacro:
+    """If `at` is empty, the browser adds the durations."""
     module = environment().get_template("hosts/tile.html").make_module({"now": at})
-    return cast("Callable[[View, str], Markup]", module.tile)  # type: ignore[attr-defined]
+    return cast("TileMacro", module.tile)  # type: ignore[attr-defined]
 
 
 def searchable(host: View) -> str:

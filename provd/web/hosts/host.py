@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from attrs import evolve
 from quart import Blueprint, Response
 
 from provd.domain.errors import NotFound
@@ -10,27 +11,29 @@ from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.installation.products import Product
 from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import SETTLED, State
-from provd.domain.machines.power import PowerAction
+from provd.domain.machines.power import PowerAction, WakeOnLan
 from provd.domain.operations import Kind, Operation
 from provd.images.signed_loaders import GRUB
 from provd.installer.plan import plan_or_reason
 from provd.operations.kinds.registry import KINDS
 from provd.progress.last_attempt import last_attempt
 from provd.store import activity, inventory_outbox, operations
-from provd.store.cluster import snapshots
+from provd.store.cluster import member_machines, snapshots
 from provd.store.database import Db
 from provd.store.machines import hardware, identities
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.boot_once import boot_once_view
 from provd.web.hosts.boot_trail import trail_view
 from provd.web.hosts.host_cards import installation, inventory, machine_view
-from provd.web.hosts.host_status import Facts, blocked, outlook
+from provd.web.hosts.host_status import Facts, blocked, ending, outlook
 from provd.web.hosts.host_views import delay_of, lacks_password, needs_password, one_host
 from provd.web.hosts.machine_questions import questions
+from provd.web.hosts.running_system import running_system
 from provd.web.json_views import View, activity_view, operation_view
 from provd.web.operations.leftovers import leftovers_view
 from provd.web.operations.wipe import certificates
 from provd.web.rendering import RECENT, Pages
+from provd.web.words import kind_words
 
 DISCOVERIES = (
     ("", "Named in the DHCP offer (default)"),
@@ -63,7 +66,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
     @routes.get("/hosts/<id:host_id>")
     async def show_host(host_id: int) -> Response:
-        page, host = pages.open("hosts/host.html"), parts.fleet.host(HostId(host_id))
+        page, host = pages.open("hosts/host.html"), as_shown(parts, parts.fleet.host(HostId(host_id)))
         server_type = parts.server_types.of(host)
         plan, reported = plan_of(parts, host), read(lambda db: hardware.get(db, host.id))
         facts = facts_of(parts, host, plan)
@@ -78,6 +81,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             outlook=summary,
             note=summary.why or ("" if is_reason else note),
             late=late,
+            system=running_system(parts, host),
+            can_drain=parts.cluster_access.credentials.key is not None,
             blocked=blocked(facts),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,
             operations=[operation_view(one) for one in facts.past],
@@ -86,7 +91,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             ],
             installation=installation(plan),
             machine=machine_view(host, reported, read(lambda db: hardware.history(db, host.id))),
-            inventory=inventory(host, read(lambda db: inventory_outbox.of_host(db, host.id))),
+            inventory=inventory(host, read(lambda db: inventory_outbox.of_host(db, host.id)))
+            if parts.config.infrastructure.base_url
+            else "",
             clustered=parts.cluster_access.exists,
             can_apply_profile=parts.cluster_access.can_log_in(host),
             trail=trail_view(
@@ -101,7 +108,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             wipe=None,
             removal_steps=[step.title for step in KINDS[Kind.DECOMMISSION].steps.values()],
             certificates=certificates(parts, host.id),
-            power_actions=POWER_ACTIONS,
+            power_actions=power_actions(parts, host),
             power_drivers=POWER_DRIVERS,
             tools=parts.image_jobs.library.tools.everything(),
             boot_once=boot_once_view(boot) if (boot := parts.tool_starter.find(host.id)) else None,
@@ -109,6 +116,22 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         )
 
     return routes
+
+
+def as_shown(parts: Parts, host: Host) -> Host:
+    """A cancellation that has changed nothing on a new machine needs no attention."""
+    is_new = host.state is State.FAILED and host.ip is None
+    if is_new and parts.store.read_cached(activity.cancelled_untouched, host.id):
+        return evolve(host, state=State.REGISTERED)
+    return host
+
+
+def power_actions(parts: Parts, host: Host) -> dict[PowerAction, str]:
+    """Only what its drivers can try."""
+    drivers = parts.power.drivers(host)
+    if all(isinstance(driver, WakeOnLan) for driver in drivers):
+        return {PowerAction.ON: POWER_ACTIONS[PowerAction.ON]} if drivers else {}
+    return POWER_ACTIONS
 
 
 def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
@@ -135,8 +158,13 @@ def is_foreign_member(parts: Parts, host: Host) -> bool:
 
 def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> dict[str, object]:
     """For `rebuild-form.html`. Without `preflight`, its checks are still running."""
+    host = as_shown(parts, host)
+    is_member = (
+        preflight["member"] if preflight else parts.store.read(lambda db: member_machines.of_host(db, host))
+    )
     return {
         "host": one_host(parts, host),
+        "verb": "Install" if host.state is State.REGISTERED and not is_member else "Rebuild",
         "preflight": preflight,
         "pinned": parts.store.read(lambda db: snapshots.pinned(db, host.id)),
         "needs_password": needs_password(parts, host),
@@ -165,7 +193,7 @@ def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
 
 
 def _end(operation: Operation) -> str:
-    return f"{operation.kind} {operation.outcome}: {operation.detail}"
+    return f"{kind_words(operation.kind)} {ending(operation)}"
 
 
 def _preselected_restore(parts: Parts, host: Host) -> Restore:

@@ -11,6 +11,7 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import TRAITS, Kind, Operation, Outcome
 from provd.web.rendering import duration
+from provd.web.words import kind_words
 
 BUILDS = (Kind.REBUILD, Kind.REJOIN)
 
@@ -69,7 +70,7 @@ def outlook(facts: Facts) -> Outlook:
             return _failed(facts)
         case State.READY:
             return _ready(facts)
-    ended, ahead = facts.ended, "" if facts.plan_problem else "Press Rebuild to install this host."
+    ended, ahead = facts.ended, "" if facts.plan_problem else "Press Install to set up this host."
     if ended is not None and ended.kind is Kind.WIPE and ended.outcome is Outcome.DONE:
         return Outlook(text="erased its disks", operation=ended, at=ended.finished_at, next=ahead)
     if facts.is_foreign_member:
@@ -85,7 +86,7 @@ def _ahead(facts: Facts, running: Operation) -> str:
     if running.paused:
         return f"It is paused: {running.paused}. Resume or cancel it on its page."
     unchanged = TRAITS[running.kind].running if facts.host.state in SETTLED else ""
-    asks = f"Enter the cluster's root password on the page of {running.kind} {running.id}."
+    asks = f"Enter the cluster's root password on the page of {kind_words(running.kind)} {running.id}."
     return " ".join(filter(None, [unchanged, asks if facts.lacks_password else ""]))
 
 
@@ -123,14 +124,22 @@ def _last_failure(operation: Operation | None) -> str:
     """Of an attempt that changed nothing."""
     if operation is None or operation.outcome is Outcome.DONE:
         return ""
-    return f"Last attempt: {operation.kind} {operation.id} {operation.outcome}: {operation.detail}"
+    return f"Last attempt: {kind_words(operation.kind)} {operation.id} {ending(operation)}"
+
+
+def ending(operation: Operation) -> str:
+    """Like `failed: no answer`, or `cancelled by anna`."""
+    said = operation.detail.startswith(f"{operation.outcome} ")
+    return operation.detail if said else f"{operation.outcome}: {operation.detail}"
 
 
 def blocked(facts: Facts) -> Mapping[str, str]:
     """The reasons why actions are not possible now: `busy` blocks all that need the host for themselves."""
     found = {}
     if (running := facts.running) is not None:
-        found["busy"] = f"{running.kind} {running.id} is in progress. Cancel it, or wait until it ends."
+        found["busy"] = (
+            f"{kind_words(running.kind)} {running.id} is in progress. Cancel it, or wait until it ends."
+        )
     if facts.protected:
         found["rebuild"] = f"{facts.protected}."
     elif facts.plan_problem:

@@ -11,6 +11,7 @@ from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import note_of
 from provd.web.hosts.host_views import delay_of, needs_password, one_host
 from provd.web.hosts.machine_questions import questions
+from provd.web.hosts.running_system import running_system
 from provd.web.json_views import activity_view, operation_view
 from provd.web.operations.operation_status import progress
 from provd.web.operations.wipe import certificate_of
@@ -42,6 +43,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             machines=questions(parts, host.id) if host is not None and operation.active else (),
             erases=operation.active and parts.sequencer.will_erase(operation),
             host=one_host(parts, host) if host is not None else None,
+            system=running_system(parts, host) if host is not None else None,
             note=read(lambda db: note_of(db, host)) if host is not None else "",
             late=delay_of(parts, host, operation) if host is not None and operation.active else ON_TIME,
             lines=[activity_view(line) for line in lines],

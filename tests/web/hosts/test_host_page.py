@@ -71,7 +71,7 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
 @pytest.mark.parametrize(
     ("facts", "by", "why", "ahead"),
     [
-        (Facts(host=a_host(State.REGISTERED)), None, "", "Press Rebuild"),
+        (Facts(host=a_host(State.REGISTERED)), None, "", "Press Install"),
         (Facts(host=a_host(State.REGISTERED), plan_problem="no such disk"), None, "", ""),
         (
             Facts(
@@ -79,14 +79,14 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
                 past=(an_operation(1, Kind.REBUILD, Outcome.CANCELLED, "cancelled by me"),),
             ),
             None,
-            "rebuild 1 cancelled: cancelled by me",
-            "Press Rebuild",
+            "rebuild 1 cancelled by me",
+            "Press Install",
         ),
         (
             Facts(host=a_host(State.REGISTERED), past=(an_operation(3, Kind.WIPE, Outcome.DONE), BUILT)),
             3,
             "",
-            "Press Rebuild",
+            "Press Install",
         ),
         (Facts(host=a_host(State.READY), past=(BUILT,)), 2, "", ""),
         (
@@ -95,7 +95,7 @@ BUILT = an_operation(2, Kind.REBUILD, Outcome.DONE)
                 past=(an_operation(3, Kind.DECOMMISSION, Outcome.FAILED, "no quorum"), BUILT),
             ),
             2,
-            "decommission 3 failed: no quorum",
+            "removal 3 failed: no quorum",
             "",
         ),
         (Facts(host=a_host(State.READY)), None, "", ""),
@@ -280,7 +280,14 @@ async def test_the_rebuild_dialog_waits_for_the_checks(parts: Parts) -> None:
 
 
 def a_check(result: Result, name: str) -> Mapping[str, object]:
-    return {"name": name, "result": result, "message": f"about {name}", "evidence": "", "advice": ""}
+    return {
+        "name": name,
+        "result": result,
+        "message": f"about {name}",
+        "evidence": "",
+        "advice": "",
+        "note": False,
+    }
 
 
 @pytest.mark.parametrize(
@@ -306,7 +313,10 @@ async def test_the_checks_decide_what_to_confirm(
         "steps": [],
         "forecast": None,
         "drain": False,
-        "can_drain": False,
+        "member": False,
+        "guests": [],
+        "untested": [],
+        "accept_untested": [],
         "checks": [a_check(result, result.name) for result in Result],
     }
     context = rebuild_dialog(parts, host, preflight)

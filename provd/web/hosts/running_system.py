@@ -1,0 +1,117 @@
+"""The system that runs on a host: its address, release and guests."""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime
+from ipaddress import IPv6Address
+from typing import TypedDict
+
+from attrs import frozen
+from quart import Blueprint
+
+from provd.domain.cluster.cluster import Guest
+from provd.domain.hosts import Host, HostId, IPAddress
+from provd.domain.installation.products import Product
+from provd.domain.lifecycle import SETTLED, State
+from provd.store import images
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import endpoint
+from provd.web.json_views import Time, rfc3339
+
+PORTS: Mapping[Product, int] = {Product.PBS: 8007, Product.PMG: 8006, Product.PDM: 8443}
+"""Of the web interfaces. That of Proxmox VE is configured."""
+
+
+@frozen(kw_only=True)
+class RunningSystem:
+    address: IPAddress | None
+    port: int
+    release: str
+    online: bool | None = None
+    """None: the cluster does not list it."""
+    guests: tuple[Guest, ...] | None = None
+    checked_at: datetime | None = None
+
+    @property
+    def url(self) -> str:
+        if self.address is None:
+            return ""
+        name = f"[{self.address}]" if isinstance(self.address, IPv6Address) else self.address
+        return f"https://{name}:{self.port}/"
+
+
+class GuestView(TypedDict):
+    vmid: int
+    name: str
+    status: str
+
+
+class SystemView(TypedDict):
+    address: str | None
+    url: str | None
+    """Of its Proxmox web interface."""
+    release: str | None
+    """What a member reports. For other hosts, what provd has installed."""
+    online: bool | None
+    """null: the cluster does not list it."""
+    guests: Sequence[GuestView] | None
+    """null: unknown."""
+    checked_at: Time | None
+
+
+class SystemStatus(TypedDict):
+    system: SystemView | None
+    """null: provd knows no system on the host."""
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("running_system", __name__)
+
+    @routes.get("/api/hosts/<id:host_id>/system")
+    @endpoint
+    async def show_system(host_id: HostId) -> SystemStatus:
+        """Show the release and the guests of a host, from the last check of the cluster."""
+        found = running_system(parts, parts.fleet.host(host_id))
+        return {"system": _view(found) if found is not None else None}
+
+    return routes
+
+
+def running_system(parts: Parts, host: Host) -> RunningSystem | None:
+    if host.state not in SETTLED:
+        return None
+    port = parts.cluster_access.section.api_port
+    snapshot = parts.cluster_monitor.last
+    survey = snapshot.survey if snapshot is not None else None
+    node = survey.cluster.node(host.hostname) if survey is not None and survey.cluster is not None else None
+    if survey is not None and node is not None:
+        guests = [one for one in survey.guests or () if one.node == node.name and not one.template]
+        release = survey.releases.get(node.name)
+        return RunningSystem(
+            address=node.address or host.ip,
+            port=port,
+            release=f"{Product.PVE.label} {release}" if release else "",
+            online=node.online,
+            guests=tuple(sorted(guests, key=lambda one: one.vmid)) if survey.guests is not None else None,
+            checked_at=survey.at,
+        )
+    if host.state is not State.READY:
+        return None
+    image = parts.store.read_cached(images.installed).get(host.id)
+    product = image.product if image is not None else parts.server_types.product_of(host)
+    return RunningSystem(
+        address=host.ip,
+        port=PORTS.get(product, port),
+        release=f"{product.label} {image.release}" if image is not None else "",
+    )
+
+
+def _view(system: RunningSystem) -> SystemView:
+    guests = [GuestView(vmid=one.vmid, name=one.name, status=one.status) for one in system.guests or ()]
+    return {
+        "address": str(system.address) if system.address is not None else None,
+        "url": system.url or None,
+        "release": system.release or None,
+        "online": system.online,
+        "guests": guests if system.guests is not None else None,
+        "checked_at": rfc3339(system.checked_at) if system.checked_at is not None else None,
+    }
