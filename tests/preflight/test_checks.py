@@ -201,6 +201,13 @@ def with_layout(storage="local", **more):
     return evolve(ON_TWO_DISKS, host=host, plan=plan, survey=survey)
 
 
+def with_zfs(raid, *sizes):
+    facts = with_nvme(*[RUNNING_SYSTEM] * len(sizes), names=tuple(f"S6B{n}" for n in range(len(sizes))))
+    disks = tuple(evolve(disk, size=size << 30) for disk, size in zip(facts.machine.disks, sizes, strict=True))
+    plan = evolve(facts.plan, filesystem="zfs", raid=raid)
+    return evolve(facts, plan=plan, machine=evolve(facts.machine, disks=disks), host=with_layout().host)
+
+
 def with_nvme(*contents, names=("/dev/nvme0n1",)):
     """A running member with one NVMe drive for each of `contents`."""
     disks = tuple(
@@ -274,6 +281,11 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("layout", with_layout("local-zfs"), OK, "the file system ext4"),
     ("layout", with_layout("local-zfs", filesystem="zfs"), BLOCKED, "local-zfs"),
     ("layout", evolve(with_layout("local-zfs"), host=GOOD.host), BLOCKED, "local-zfs"),
+    ("layout", with_zfs("raid1", 500, 1000), FINAL, "sizes differ"),
+    ("layout", with_zfs("raidz-1", 500, 500, 600), FINAL, "sizes differ"),
+    ("layout", with_zfs("raid1", 480, 512), WARNING, "becomes zfs"),
+    ("layout", with_zfs("raid0", 500, 1000), WARNING, "becomes zfs"),
+    ("layout", with_zfs("raid10", 500, 500, 1000, 1000), WARNING, "becomes zfs"),
     ("layout", with_layout(domain="old.example"), WARNING, "instead of old.example"),
     ("layout", with_layout(obstacle="its root pool is encrypted"), BLOCKED, "encrypted"),
     ("layout", with_layout(other_partitions=("/dev/sda4 (9 GiB)",)), BLOCKED, "/dev/sda4"),

@@ -132,3 +132,21 @@ async def test_osds_are_not_up_because_ceph_is_silent(host):
     answer(host, "osd tree-from", "exit 124")
     with pytest.raises(ProfileFailed, match="did not answer"):
         await ceph.start_ceph("squid", [], "enterprise")(host.run)
+
+
+async def test_each_metadata_server_gets_its_name_back(host):
+    (host.root / "var/lib/ceph/mds/ceph-pve3-a").mkdir(parents=True)
+    await ceph.create_daemons(host.run, ["mds", "mds.pve3-a", "mds.pve3-b"])
+    created = [call for call in host.calls() if call.startswith("pveceph")]
+    assert created == ["pveceph mds create", "pveceph mds create --name pve3-b"]
+
+
+async def test_only_the_old_release_of_ceph_is_in_the_sources(host):
+    (host.root / "usr/local/bin/ceph-volume").rename(host.root / "ceph-volume")
+    host.program("pveceph", '[ "$1" != install ] || mv ceph-volume usr/local/bin\n')
+    pve = "URIs: http://download.proxmox.com/debian/pve\nSuites: trixie\n\n"
+    file = host.put(
+        "etc/apt/sources.list.d/provd-no-subscription.sources", pve.replace("pve", "ceph-tentacle") + pve
+    )
+    await ceph.start_ceph("squid", [], "no-subscription")(host.run)
+    assert file.read_text() == pve

@@ -85,7 +85,8 @@ def select_disks(setup: Table, raid: str | None, machine: Hardware) -> tuple[Dis
         found = (_ending_with(name, ordered) for name in setup.texts("disk-list"))
         chosen = list(dict.fromkeys(disk for disk in found if disk is not None))
     _check_disk_count(setup.text("filesystem") or "", raid, len(chosen), even=True)
-    _check_mirror_sizes(raid, chosen)
+    if setup.text("filesystem") == "zfs":
+        _check_mirror_sizes(raid, chosen)
     return tuple(chosen)
 
 
@@ -95,11 +96,11 @@ def _ending_with(name: str, disks: list[Disk]) -> Disk | None:
 
 
 def _check_mirror_sizes(raid: str, disks: list[Disk]) -> None:
-    """The sizes of mirrored disks must not differ by more than 10%."""
+    """The sizes of the disks in a mirror or RAIDZ must not differ by more than 10%."""
     pairs = {
         "raid1": [(disks[0], disk) for disk in disks[1:]],
         "raid10": list(zip(disks[::2], disks[1::2], strict=True)) if raid == "raid10" else [],
     }
-    for one, other in pairs.get(raid, []):
+    for one, other in pairs.get("raid1" if raid.startswith("raidz") else raid, []):
         if abs(one.size - other.size) * 10 > one.size:
             raise InstallerRefused("disk-setup: mirrored disks must have the same size, within 10 %")

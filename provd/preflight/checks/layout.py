@@ -1,12 +1,13 @@
 """Whether a member gets its file system, RAID, domain and time zone again."""
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 
-from provd.domain.checks import Check, blocked, ok, warning
+from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.installation.disk_options import options_key
 from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.installation.layout import Layout
+from provd.domain.machines.hardware import Disk
 from provd.preflight.facts import Facts, listed
 
 LOCAL_STORAGE = {"lvm": "local-lvm", "zfs": "local-zfs", "btrfs": "local-btrfs"}
@@ -22,6 +23,13 @@ def layout(facts: Facts) -> Check | None:
     if old is not None and old.obstacle and not chosen and facts.member is not None:
         message = f"provd cannot install {facts.name} as it is: {old.obstacle}. It would get {_system(plan)}."
         return blocked("layout", message, advice=CHOOSE)
+    if unequal := _unequal_disks(plan, facts.disk_selection.chosen):
+        return (impossible if facts.contents else blocked)(
+            "layout",
+            f"The installer refuses {_system(plan)} if their sizes differ by more than 10%: "
+            f"{' and '.join(disk.detailed for disk in unequal)}.",
+            advice=f"{CHOOSE} You can install on one disk, and add the other with `zpool attach` afterwards.",
+        )
     if old is not None and old.other_partitions and facts.contents:
         return blocked(
             "layout",
@@ -66,6 +74,16 @@ def _settings(old: Layout, plan: InstallPlan) -> Iterator[tuple[str, str | None,
 def _system(it: Layout | InstallPlan) -> str:
     disks = f"on {len(it.disks)} disks" if len(it.disks) > 1 else ""
     return " ".join(filter(None, [it.filesystem, it.raid, disks]))
+
+
+def _unequal_disks(plan: InstallPlan, disks: Sequence[Disk]) -> Sequence[Disk]:
+    """Two that the installer does not put into one mirror or RAIDZ. It measures against the first one."""
+    if plan.filesystem != "zfs" or plan.raid == "raid0" or not all(disk.size for disk in disks):
+        return ()
+    # Their order can change at each boot, so the pairs of a RAID10 are unknown. These are the best ones.
+    ordered = sorted(disks, key=lambda disk: disk.size)
+    groups = [ordered[n : n + 2] for n in range(0, len(ordered), 2)] if plan.raid == "raid10" else [ordered]
+    return next(((one[0], one[-1]) for one in groups if one and one[0].size < 0.9 * one[-1].size), ())
 
 
 def _missing_storage(facts: Facts, plan: InstallPlan) -> str:

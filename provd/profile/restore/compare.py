@@ -57,7 +57,7 @@ def _different_files(plan: Plan, new: Settings) -> Iterable[str]:
         # Ceph's installation, SDN and ACME write these after provd has.
         is_rewritten = (
             _REWRITTEN.fullmatch(path)
-            or (topic is Topic.SOURCES and "ceph" in path)
+            or (topic is Topic.SOURCES and "ceph" in f"{path} {entry.text}")
             or (topic is Topic.NODE and plan.profile.acme is not None and path.endswith("/config"))
         )
         if not (is_rewritten and path in new.files) and not paths.is_package_link(path, entry):
