@@ -19,7 +19,9 @@ from provd.preflight.checks import (
     membership,
     network,
     old_system,
+    qdevice,
     quorum,
+    replication,
     restore,
     workload,
 )
@@ -37,7 +39,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     workload.own_guest,
     workload.ha,
     workload.maintenance,
-    workload.replication,
+    replication.replication,
     ceph.osds,
     ceph.redundancy,
     ceph.packages,
@@ -53,7 +55,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     cluster.credentials,
     cluster.permissions,
     quorum.leaving,
-    quorum.qdevice,
+    qdevice.qdevice,
     # Can it be installed?
     image.image,
     image.download,

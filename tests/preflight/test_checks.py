@@ -203,7 +203,9 @@ def with_layout(storage="local", **more):
 
 def with_zfs(raid, *sizes):
     facts = with_nvme(*[RUNNING_SYSTEM] * len(sizes), names=tuple(f"S6B{n}" for n in range(len(sizes))))
-    disks = tuple(evolve(disk, size=size << 30) for disk, size in zip(facts.machine.disks, sizes, strict=True))
+    disks = tuple(
+        evolve(disk, size=size << 30) for disk, size in zip(facts.machine.disks, sizes, strict=True)
+    )
     plan = evolve(facts.plan, filesystem="zfs", raid=raid)
     return evolve(facts, plan=plan, machine=evolve(facts.machine, disks=disks), host=with_layout().host)
 

@@ -2,7 +2,6 @@
 
 from provd.domain.checks import Check, impossible, ok, warning
 from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer, quorum_without
-from provd.preflight.checks.qdevice import qdevice as qdevice
 from provd.preflight.facts import Facts, listed
 
 WAIT_UNTIL_QUORATE = "Bring members back until `pvecm status` says Quorate: Yes."

@@ -5,7 +5,6 @@ from collections.abc import Collection, Sequence
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.placement import Way, plan
-from provd.preflight.checks.replication import replication as replication
 from provd.preflight.facts import Facts, listed
 
 
