@@ -59,7 +59,8 @@ class OldSystem:
     async def open(self, snapshot: Snapshot) -> Settings:
         """Raises `StoreError` and `ProfileFailed`."""
         archive = self.store.read(lambda db: snapshots.archive(db, snapshot.id, self.seal))
-        return await trio.to_thread.run_sync(Settings.parse, archive)
+        old = await trio.to_thread.run_sync(Settings.parse, archive)
+        return old if snapshot.facts.cards is None else network.with_cards(old, snapshot.facts.cards)
 
     async def read(self, node: str, password: Secret | None, detail: Detail = Detail.RUNNING) -> Settings:
         """The caller sets the deadline. Raises `ClusterFailed`, `SshFailed` and `ProfileFailed`."""

@@ -35,6 +35,8 @@ def ceph(machine: Machine, words: list[str]) -> int:
             if away := set(cluster_of(machine).read().ceph_noout) - {machine.read().hostname}:
                 sys.stderr.write(f"Error EBUSY: unsafe to stop osd(s) at this time, without {away}\n")
                 return BUSY
+        case ["mon", "remove", _] | ["auth", "rm", _]:
+            pass
         case ["osd", ("set-group" | "unset-group") as verb, "noout", node]:
             with cluster_of(machine).edit() as state:
                 others = [name for name in state.ceph_noout if name != node]

@@ -5,7 +5,7 @@ import re
 import sys
 from typing import Any
 
-from deploy.lab.cluster import ha, migration, node_offer
+from deploy.lab.cluster import ha, migration, node_offer, volumes
 from deploy.lab.cluster.api_resources import rule_row
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.pvecm import DIED
@@ -23,6 +23,8 @@ def qm(machine: Machine, words: list[str]) -> int:
 
 
 def pct(machine: Machine, words: list[str]) -> int:
+    if words[0] == "restore":
+        return volumes.restore(machine, "lxc", int(words[1]), words[2])
     return _run(machine, "lxc", words)
 
 
@@ -74,9 +76,7 @@ def _get(machine: Machine, state: ClusterState, path: str) -> Any:
                 for name, node in state.nodes.items()
             ]
         case "/storage":
-            return [
-                {"storage": one.storage, "path": node_offer.path_of(one.storage)} for one in state.storages
-            ]
+            return [volumes.definition(one) for one in state.storages]
         case "/cluster/ha/status/current":
             return ha.status_rows(state, machine.read().hostname)
         case "/cluster/replication":
@@ -85,6 +85,11 @@ def _get(machine: Machine, state: ClusterState, path: str) -> Any:
             return [rule_row(order, rule) for order, rule in enumerate(state.ha_rules, 1)]
         case "/cluster/ha/groups":
             raise Refused("cannot index groups: ha groups have been migrated to rules")
+    if listed := re.fullmatch(r"/nodes/([^/]+)/storage/([^/]+)/content", path):
+        for storage in state.storages:
+            if storage.storage == listed[2] and listed[1] in (storage.nodes or listed.groups()):
+                return volumes.content(state, listed[1], storage)
+        raise Refused(f"storage '{listed[2]}' is not available on node '{listed[1]}'")
     guest, action = _guest_at(state, path)
     if action == "current":
         return {"status": guest.status, "vmid": guest.vmid}

@@ -27,7 +27,7 @@ PROGRAMS = (
     *("pvecm", "systemctl", "corosync-quorumtool", "corosync-cfgtool"),
     *("ceph", "ceph-volume", "pveceph"),
     *("free", "perl"),
-    *("getent", "ha-manager", "ifreload", "ip", "pct", "pvesh", "pvesr", "pveum", "qm"),
+    *("getent", "ha-manager", "ifreload", "ip", "pct", "pvesh", "pvesr", "pveum", "qm", "qmrestore"),
 )
 CALL_PROGRAM = Path(__file__).with_name("call_program.py")
 

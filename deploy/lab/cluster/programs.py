@@ -4,8 +4,9 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from deploy.lab.cluster import ceph, guests, pvecm
+from deploy.lab.cluster import ceph, guests, pvecm, volumes
 from deploy.lab.cluster.ha_manager import ha_manager
+from deploy.lab.cluster.locked_file import replace_file
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.network import getent, ifreload, ip
 from deploy.lab.cluster.pveum import pveum
@@ -35,12 +36,26 @@ def quorumtool(machine: Machine, words: list[str]) -> int:
 
 
 def cfgtool(machine: Machine, words: list[str]) -> int:
-    """All options print the same as `-s`."""
+    """`-R` reloads the key. All other options print the same as `-s`."""
     if not machine.read().corosync:
         sys.stderr.write("Could not initialize corosync configuration API error 2\n")
         return 1
+    if words == ["-R"]:
+        _reload_key(machine)
+        print("Reloading corosync.conf...\nDone")
+        return 0
     sys.stdout.write(links(Partition(cluster_of(machine).read(), machine.read().hostname)))
     return 0
+
+
+def _reload_key(machine: Machine) -> None:
+    """Each online member reads its own file. One with another key than the caller's drops out."""
+    cluster, key = cluster_of(machine), machine.path("/etc/corosync/authkey").read_bytes()
+    with cluster.edit() as state:
+        replace_file(cluster.directory / "authkey", key, 0o600)
+        for node in state.nodes.values():
+            if node.online and node.root is not None:
+                node.online = Path(node.root, "etc/corosync/authkey").read_bytes() == key
 
 
 PROGRAMS: dict[str, Callable[[Machine, list[str]], int]] = {
@@ -61,5 +76,6 @@ PROGRAMS: dict[str, Callable[[Machine, list[str]], int]] = {
     "pvesr": pvesr,
     "pveum": pveum,
     "qm": guests.qm,
+    "qmrestore": volumes.qmrestore,
     "systemctl": systemctl,
 }

@@ -117,6 +117,7 @@ class Guest:
     snapshots: list[str] = Factory(list)
     shuts_down: bool = True  # when it is asked to
     starts_on: list[str] = Factory(list)  # nodes that have its devices; empty: every node
+    lost: list[str] = Factory(list)  # volumes in its configuration that do not exist
 
 
 @define(kw_only=True)
@@ -147,6 +148,7 @@ class Storage:
     shared: bool = False
     size: int = 1 << 40  # bytes
     free: dict[str, int] = Factory(dict)  # bytes by node, if it is not empty there
+    backups: dict[str, float] = Factory(dict)  # Unix times by volume ID
 
 
 @define(kw_only=True)

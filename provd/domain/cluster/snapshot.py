@@ -39,6 +39,9 @@ class NodeFacts:
     ceph: CephServices = CephServices()
     restore: Restore = Restore.ESSENTIALS
     """How much of the snapshot the operator wants back."""
+    guests: tuple[int, ...] = ()
+    cards: dict[str, str] | None = None
+    """On other hardware: the MAC address of the card that takes each old name."""
 
 
 @frozen(kw_only=True)
@@ -54,3 +57,21 @@ class Snapshot:
     """The host is being restored from it. Until that is complete, no newer snapshot takes its place."""
     missing: str | None
     """What the new system does not have, as JSON. None: not compared yet."""
+    changes: tuple[str, ...] | None = None
+    """What differs from the regular snapshot before it. None: an operation took it."""
+
+    @property
+    def is_regular(self) -> bool:
+        return self.changes is not None
+
+
+@frozen(kw_only=True)
+class Attempt:
+    """The last attempt to take a regular snapshot of a host."""
+
+    tried_at: datetime
+    succeeded_at: datetime | None = None
+    """When the host was last found to be as in its newest snapshot."""
+    failures: int = 0
+    """In a row."""
+    error: str = ""

@@ -51,6 +51,8 @@ class DiskSelection:
     chosen_from: DiskList = DiskList()
     expects_list: bool = False
     """The checks have promised that provd sees the disks before the installer gets its answer file."""
+    only_blank: bool = False
+    """The names are from before a change of hardware, so an operator has to select a disk with data."""
     seen: DiskList | None = None
     """The last list of the machine during this rebuild."""
     current: bool = False
@@ -78,6 +80,9 @@ class DiskSelection:
         if self.chosen:
             return tuple(self._find(disk, found) for disk in self.chosen)
         chosen = resolve(self.names, found.disks)
+        if self.only_blank and (used := next((disk for disk in chosen if not disk.blank), None)):
+            data = f"holds {', '.join(used.contents)}" if used.contents else "may hold data"
+            raise UnclearDisk(f"{used.described} {data}")
         if doubtful := chosen_by_chance(self.names, chosen, found.disks):
             disk = doubtful[0]
             data = f"holds {', '.join(disk.contents)}" if disk.contents else "may hold data"

@@ -15,6 +15,8 @@ from provd.profile.restore.settings import Settings
 HOSTS = "etc/hosts"
 
 _CARD = re.compile(r"^(\w[\w.-]{0,14}) ((?:[0-9a-f]{2}:){5}[0-9a-f]{2})$", re.MULTILINE | re.ASCII)
+_MAC = re.compile(r"(?<![\w:])(?:[0-9a-f]{2}:){5}[0-9a-f]{2}(?![\w:])", re.IGNORECASE)
+_NAMES_CARDS = re.compile(r"(etc|usr/local/lib)/systemd/network/.*|etc/(network|udev/rules\.d)/.*")
 
 
 def stanzas(system: Settings) -> Sequence[interfaces.Stanza]:
@@ -34,6 +36,33 @@ def cards(system: Settings) -> Mapping[str, str]:
     found = _CARD.findall(system.read("provd/cards"))
     macs = [mac for _, mac in found]
     return {mac: name for name, mac in found if macs.count(mac) == 1}
+
+
+def with_cards(old: Settings, macs: Mapping[str, str]) -> Settings:
+    """The old system as if it had other cards. `macs` has the address of the card that takes each name."""
+    before = cards(old)
+    replaced = {mac: macs[name] for mac, name in before.items() if name in macs}
+    entries = dict(old.entries)
+    for path, entry in old.files.items():
+        if not _NAMES_CARDS.fullmatch(path) or entry.link:
+            continue
+        named = {mac for mac, name in before.items() if f"Name={name}" in entry.text.split()}
+        if named and not named & replaced.keys() & {mac.lower() for mac in _MAC.findall(entry.text)}:
+            del entries[path]  # It finds its card by the slot, which means nothing on other hardware.
+        else:
+            text = _MAC.sub(lambda mac: replaced.get(mac[0].lower()) or mac[0], entry.text)
+            entries[path] = evolve(entry, content=encode(text))
+    entries["provd/cards"] = Entry.of("".join(f"{name} {mac}\n" for name, mac in macs.items()))
+    return Settings(entries)
+
+
+def used_cards(system: Settings) -> frozenset[str]:
+    """The names of the cards that have an address, or are part of a bridge, bond or VLAN."""
+    used: set[str] = set()
+    for stanza in stanzas(system):
+        is_used = stanza.addresses or stanza.method == "dhcp"
+        used.update(stanza.ports, stanza.values("vlan-raw-device"), [stanza.name] if is_used else [])
+    return frozenset(cards(system).values()) & {name.partition(".")[0] for name in used}
 
 
 def link_files(names: Mapping[str, str], own: Files) -> Files:

@@ -1,0 +1,81 @@
+"""What an operator has decided about the replacement of a dead member."""
+
+from collections.abc import Collection, Mapping, Sequence
+
+from attrs import frozen
+
+from provd.domain.errors import Invalid
+from provd.domain.hosts import Mac
+from provd.domain.machines.hardware import Link
+from provd.domain.machines.identity import HostIdentity
+
+
+@frozen(kw_only=True)
+class GuestRestore:
+    vmid: int
+    backup: str
+    """Its volume ID."""
+
+
+@frozen(kw_only=True)
+class NewMachine:
+    mac: Mac
+    identity: HostIdentity
+    cards: tuple[Link, ...]
+    """Its cards with the old names that they take."""
+
+
+@frozen(kw_only=True)
+class Replacement:
+    machine: NewMachine | None = None
+    """None: the same machine."""
+    server_type: str
+    snapshot_id: int | None = None
+    disks: tuple[str, ...] = ()
+    """The serial numbers of the new system disks, if the operator has named them."""
+    declared_off: bool = False
+    """The operator has said that the old system is off. Otherwise a power driver has to."""
+    lower_votes: bool = False
+    root_key: str = ""
+    """The public SSH key of root on the old system, without type and comment."""
+    restores: tuple[GuestRestore, ...] = ()
+
+
+def propose_cards(
+    old: Sequence[Link], used: Collection[str], new: Sequence[Link], boot: Link
+) -> Mapping[str, Mac]:
+    """Which new card takes each old name. `boot` pairs the new boot card with the name that it should get.
+
+    A card that has moved along keeps its name. The others go by their own name, then by their order.
+    """
+    wired = sorted((one for one in new if not one.name.startswith("wl")), key=lambda one: one.name)
+    names = sorted((one.name for one in old), key=lambda name: (name not in used, name))
+    candidates = [
+        *(one for one in old if any(one.mac == card.mac for card in new)),
+        boot,
+        *wired,
+        *(Link(name, card.mac) for name in names for card in wired),
+    ]
+    found: dict[str, Mac] = {}
+    for one in candidates:
+        # A spare name must not take the card that a used one needs.
+        is_free = one.name in names and one.name not in found and one.mac not in found.values()
+        left = sum(card.mac not in found.values() for card in wired)
+        needed = sum(name in used and name not in found for name in names)
+        if is_free and (one.name in used or one == boot or left > needed):
+            found[one.name] = one.mac
+    return {name: found[name] for name in sorted(found)}
+
+
+def check_cards(cards: Mapping[str, Mac], old: Sequence[Link], new: Sequence[Link] | None) -> None:
+    """Raises `Invalid` for a mapping that cannot work. `new` is None if the cards are unknown."""
+    names, macs = [one.name for one in old], list(cards.values())
+    for name, mac in cards.items():
+        if name not in names:
+            known = ", ".join(sorted(names)) or "none"
+            raise Invalid(f"the old system had no card {name[:40]!r}. It had: {known}", "cards")
+        if macs.count(mac) > 1:
+            raise Invalid(f"the card {mac} can take only one name", "cards")
+        if new is not None and all(one.mac != mac for one in new):
+            known = ", ".join(one.described for one in new)
+            raise Invalid(f"the new machine has no card {mac}. It has: {known}", "cards")
