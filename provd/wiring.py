@@ -62,6 +62,9 @@ from provd.operations.machines.live_reports import LiveReports
 from provd.operations.machines.wipe_reports import WipeReports
 from provd.operations.mark_ready import ReadyMarker
 from provd.operations.network_start import NetworkStart
+from provd.operations.onboarding.add_machine import MachineAdder
+from provd.operations.onboarding.connect_cluster import ClusterConnector
+from provd.operations.onboarding.import_members import MemberImporter
 from provd.operations.rebuild import RebuildStarter
 from provd.operations.registration import HostRegistry
 from provd.operations.renew_cluster import ClusterRenewer
@@ -230,6 +233,20 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 members=member_machines,
                 disks=disk_reports,
             )
+            registry = HostRegistry(config, server_types, fleet, power_passwords)
+            creator = ClusterCreator(
+                access=access, server_types=server_types, fleet=fleet, rebuilds=rebuild_starter
+            )
+            importer = MemberImporter(
+                access=access,
+                connection=connection,
+                admin=admin,
+                machines=member_machines,
+                server_types=server_types,
+                registry=registry,
+                fleet=fleet,
+                settings=settings,
+            )
             yield Parts(
                 config=config,
                 settings=settings,
@@ -237,7 +254,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 store=store,
                 change_signal=change_signal,
                 fleet=fleet,
-                host_registry=HostRegistry(config, server_types, fleet, power_passwords),
+                host_registry=registry,
                 deadlines=deadlines,
                 usual_times=UsualTimes(store),
                 membership_lock=membership_lock,
@@ -245,8 +262,21 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 sequencer=sequencer,
                 rebuild_starter=rebuild_starter,
                 ready_marker=ReadyMarker(access=access, fleet=fleet, survey=connection.survey),
-                cluster_creator=ClusterCreator(
-                    access=access, server_types=server_types, fleet=fleet, rebuilds=rebuild_starter
+                cluster_creator=creator,
+                cluster_connector=ClusterConnector(
+                    config=config, access=access, connection=connection, member_keys=member_keys, fleet=fleet
+                ),
+                member_importer=importer,
+                machine_adder=MachineAdder(
+                    config=config,
+                    server_types=server_types,
+                    access=access,
+                    fleet=fleet,
+                    registry=registry,
+                    operations=operations,
+                    installer_access=installer_access,
+                    rebuilds=rebuild_starter,
+                    creator=creator,
                 ),
                 cluster_renewer=ClusterRenewer(
                     fleet=fleet,
@@ -268,7 +298,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 passwords=passwords,
                 cluster_connection=connection,
                 cluster_monitor=ClusterMonitor(
-                    access, config.ssh, connection, member_keys, fleet, member_machines.learn
+                    access, config.ssh, connection, member_keys, fleet, importer.follow
                 ),
                 member_machines=member_machines,
                 cluster_access=access,

@@ -15,11 +15,13 @@ from provd.cli.access import session, sign_in, token
 from provd.cli.backup import backup, restore
 from provd.cli.client import Client
 from provd.cli.cluster import cluster
+from provd.cli.connect import connect, disconnect, import_members
 from provd.cli.doctor import check_config, doctor
 from provd.cli.errors import EXIT_INTERRUPTED, Blocked, Failed, WrongUse
 from provd.cli.hosts import host, preflight
 from provd.cli.hosts_file import apply, export
 from provd.cli.images import image
+from provd.cli.inspection import inspect, install
 from provd.cli.leftovers import leftovers, repair
 from provd.cli.login import login, logout
 from provd.cli.machines import machine
@@ -119,6 +121,10 @@ def man_page() -> None:
 
 for command in (power, boot_once, trust_bmc, wipe, leftovers, repair):
     host.add_command(command)
+for command in (inspect, install):
+    host.add_command(command)
+for command in (connect, disconnect, import_members):
+    cluster.add_command(command)
 operation.add_command(certificate)
 operation.add_command(disks)
 

@@ -1,7 +1,7 @@
 """Which cluster the hosts join, and provd's credentials for it.
 
-It is the existing cluster of the configuration, or else the one that provd creates. The latter can appear at
-any time, so everything reads these values at each use.
+It is the existing cluster of the configuration, or else the one that provd creates or connects. The latter
+can appear at any time, so everything reads these values at each use.
 """
 
 from ipaddress import ip_address
@@ -74,7 +74,7 @@ class ClusterAccess:
 
     @property
     def created(self) -> CreatedCluster | None:
-        """The cluster that provd has created, or is about to create."""
+        """The cluster that provd has created or connected, or is about to create."""
         if self._config.proxmox.existing_node is not None:
             return None
         return self._store.read_cached(created_cluster.get)
@@ -102,9 +102,14 @@ class ClusterAccess:
         """Whether an operator has to confirm a new machine of `host`."""
         return self._config.identity is NewMachines.CONFIRM and self.joins(host)
 
-    def plan(self, db: Db, name: str, first_host: HostId) -> None:
-        """`first_host` will create the cluster, and all other hosts join it."""
-        sealed = self._seal.seal(KeyPair.generate(name).seed, _KEY)
+    @property
+    def own_user(self) -> str:
+        """provd's user in a cluster that it connects. Neither a person nor another provd has this name."""
+        return f"provd-{self._seal.token('cluster/user').reveal()[:8]}@pve"
+
+    def plan(self, db: Db, name: str, first_host: HostId | None, key: KeyPair | None = None) -> None:
+        """`first_host` will create the cluster, and all other hosts join it. None: it exists, with `key`."""
+        sealed = self._seal.seal((key or KeyPair.generate(name)).seed, _KEY)
         created_cluster.put(db, CreatedCluster(name=name, first_host=first_host, sealed_key=sealed))
 
     def set_created(self, db: Db, address: IPAddress, fingerprint: str, token: ApiToken) -> None:
@@ -132,6 +137,8 @@ class ClusterAccess:
         token = None
         if row.sealed_token is not None:
             token = ApiToken.parse(Secret(self._seal.open(row.sealed_token, _TOKEN).decode()))
+        is_connected = token is not None and token.name.startswith(f"{self.own_user}!")
+        comment = self.own_user if is_connected else f"provd for {row.name}"
         return _Created(
             row,
             evolve(
@@ -142,6 +149,6 @@ class ClusterAccess:
             ClusterCredentials(
                 password=self._credentials.password,
                 token=token,
-                key=KeyPair(self._seal.open(row.sealed_key, _KEY), comment=f"provd for {row.name}"),
+                key=KeyPair(self._seal.open(row.sealed_key, _KEY), comment=comment),
             ),
         )

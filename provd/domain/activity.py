@@ -23,6 +23,7 @@ class Event(StrEnum):
     HOST_COMPLETED = "host.completed"
     HOST_BROKEN_OFF = "host.broken_off"
     HOST_MARKED_READY = "host.marked_ready"
+    HOST_IMPORTED = "host.imported"
     HOST_ERASED = "host.erased"
 
     # Other events of a host
@@ -103,6 +104,7 @@ class Event(StrEnum):
     REBUILD_NOT_STARTED = "rebuild.not_started"
 
     # The disks of an installation
+    INSPECTION_STARTED = "host.inspection_started"
     HOST_INSPECTED = "host.inspected"
     """The live system has reported disks, network cards and memory."""
     DISKS_UNDECIDED = "disks.undecided"
@@ -195,6 +197,11 @@ class Event(StrEnum):
     CLUSTER_CHANGED = "cluster.changed"
     CLUSTER_PLANNED = "cluster.planned"
     CLUSTER_CREATED = "cluster.created"
+    CLUSTER_CONNECTING = "cluster.connecting"
+    """provd begins to add its user and its SSH key to an existing cluster."""
+    CLUSTER_CONNECTED = "cluster.connected"
+    CLUSTER_NOT_CONNECTED = "cluster.not_connected"
+    """It says what may have remained there."""
     CLUSTER_FORGOTTEN = "cluster.forgotten"
     CLUSTER_RENEWAL_STARTED = "cluster.renewal_started"
     CLUSTER_RENEWAL_PAUSED = "cluster.renewal_paused"

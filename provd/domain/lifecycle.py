@@ -41,6 +41,8 @@ class Fact(StrEnum):
 
     MARKED_READY = "marked_ready"
     """An operator says that the host works."""
+    IMPORTED = "imported"
+    """It is a running member of the cluster, which somebody else has installed."""
     ERASED = "erased"
     """A wipe begins to erase its disks, so it has no system."""
 
@@ -62,6 +64,7 @@ TRANSITIONS: Mapping[tuple[State, Fact], State] = {
     # After a failed join the installed system is kept for a retry.
     (S.FAILED, F.REJOIN_STARTED): S.FIRST_BOOT,
     (S.FAILED, F.MARKED_READY): S.READY,
+    (S.REGISTERED, F.IMPORTED): S.READY,
     (S.REGISTERED, F.ERASED): S.REGISTERED,
     (S.READY, F.ERASED): S.REGISTERED,
     (S.FAILED, F.ERASED): S.REGISTERED,

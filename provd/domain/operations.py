@@ -28,6 +28,8 @@ class Kind(StrEnum):
     """Applies the profile of a running member again."""
     WIPE = "wipe"
     """Erases disks."""
+    INSPECTION = "inspection"
+    """Reads the hardware and disks of a machine with the live system."""
     REPAIR = "repair"
     """Repeats the steps that resolve what earlier operations have left behind."""
 
@@ -81,6 +83,13 @@ TRAITS: Mapping[Kind, Traits] = {
         stopped="{host} stays registered.",
         again="wipe",
         again_label="Erase again",
+    ),
+    Kind.INSPECTION: Traits(
+        done="{host} was inspected",
+        running="The live system only reads. Nothing is erased.",
+        stopped="{host} stays registered. No disk was changed.",
+        again="inspect",
+        again_label="Inspect again",
     ),
     Kind.REPAIR: Traits(
         done="{host} was repaired",

@@ -29,7 +29,7 @@ from provd.store import hosts, images, operations
 from provd.store.database import Db, now
 from provd.store.host_changes import Fleet
 from provd.store.images import Image
-from provd.store.machines import wipes
+from provd.store.machines import inspections, wipes
 from provd.system.keys import Seal
 
 
@@ -103,18 +103,21 @@ class InstallerAccess:
         """What to do if there is no such image."""
         return self.live_system.problem or "import an ISO of Proxmox VE"
 
-    def wipe_of(self, host: Host) -> Operation | None:
-        """The operation for which the host must boot the live system now, to erase its disks."""
+    def live_task_of(self, host: Host) -> Operation | None:
+        """The operation for which the host must boot the live system now, without an installation."""
 
         def find(db: Db) -> Operation | None:
             operation = operations.active_on(db, host.id)
-            return operation if operation is not None and self._offers_wipe(db, operation) else None
+            return operation if operation is not None and self._offered_task(db, operation) else None
 
         return self._fleet.store.read(find)
 
-    def _offers_wipe(self, db: Db, operation: Operation) -> bool:
-        wipe = wipes.find(db, operation.id)
-        return wipe is not None and operation.host_id not in self._fleet.disarmed and wipe.is_offered(now())
+    def _offered_task(self, db: Db, operation: Operation) -> str:
+        """Empty: there is none."""
+        if operation.host_id in self._fleet.disarmed:
+            return ""
+        offers = {"wipe": wipes.find(db, operation.id), "inspect": inspections.find(db, operation.id)}
+        return next((task for task, one in offers.items() if one is not None and one.is_offered(now())), "")
 
     def test_problem(self) -> str:
         """Why machines cannot test their hardware before an installation. Empty: they can."""
@@ -149,7 +152,7 @@ class InstallerAccess:
         elif name in (ISO, MERGED):
             self.stuck_live_systems.discard(operation_id)
         file = self._file(offer, name)
-        if file is None or (offer.erases and name not in (KERNEL, LIVE)):
+        if file is None or (offer.task and name not in (KERNEL, LIVE)):
             return None
         return Served(name=name, file=file, host_id=offer.host.id, operation_id=operation_id)
 
@@ -169,10 +172,10 @@ class InstallerAccess:
             if not operation.active or operation.host_id is None or image_id is None:
                 return None
             host = hosts.get(db, operation.host_id)
-            erases = self._offers_wipe(db, operation)
-            if self._fleet.boots(host) is not Boots.INSTALLER and not erases:
+            task = self._offered_task(db, operation)
+            if self._fleet.boots(host) is not Boots.INSTALLER and not task:
                 return None
-            return _Offer(operation, host, images.get(db, image_id), erases)
+            return _Offer(operation, host, images.get(db, image_id), task)
         except NotFound:
             return None  # the operation, host or image was removed
 
@@ -202,8 +205,8 @@ class InstallerAccess:
         if not can_start_live(directory, self.live_system):
             return None
         variables = self._variables(offer)
-        if offer.erases:
-            settings = settings_archive({**variables, "task": "wipe"}, {})
+        if offer.task:
+            settings = settings_archive({**variables, "task": offer.task}, {})
             return live_file(directory, self.live_system, settings)
         variables |= {
             "task": "install",
@@ -244,8 +247,8 @@ class _Offer:
     operation: Operation
     host: Host
     image: Image
-    erases: bool
-    """It boots the live system to erase disks. Nothing is installed."""
+    task: str
+    """What the live system does in place of an installation. Empty: it installs."""
 
 
 def _image_of(db: Db, operation_id: OperationId) -> Image | None:

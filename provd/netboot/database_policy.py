@@ -12,7 +12,7 @@ from provd.netboot.boot_policy import Policy
 from provd.netboot.dhcp.probe import PROBE_MAC
 from provd.store import hosts
 from provd.store.host_changes import Fleet
-from provd.store.machines import hardware
+from provd.store.machines import hardware, inspections
 from provd.system.rate_limit import RateLimit
 
 
@@ -60,8 +60,10 @@ class HostBootPolicy:
         if self._not_started.exhausted(host.mac):
             return True
         reported = self._fleet.store.read(lambda db: hardware.get(db, host.id))
-        if reported is None or reported.hardware.disks is None:
-            return self._fleet.boots(host) is Boots.INSTALLER
+        if reported is None or reported.hardware.disks is None or not reported.hardware.identity:
+            inspection = self._fleet.store.read(lambda db: inspections.current(db, host.id))
+            is_inspected = inspection is not None and inspection[0].active
+            return is_inspected or self._fleet.boots(host) is Boots.INSTALLER
         return reported.hardware.secure_boot
 
     def heard(self, contact: Contact) -> None:

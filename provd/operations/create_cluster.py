@@ -17,7 +17,8 @@ from provd.operations.rebuild import RebuildRequest, RebuildStarter, check_selec
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport, run_checks
 from provd.store import operations
-from provd.store.cluster import created_cluster, member_machines, members, renewals
+from provd.store.cluster import created_cluster, hosted_members, member_machines, members, renewals
+from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 
 WRITE_SECONDS = 20
@@ -99,13 +100,8 @@ class ClusterCreator:
                 raise Conflict("provd has not created a cluster")
             if row.exists and name != row.name:
                 raise Invalid(f"must be the name of the cluster, {row.name}", "name")
-            waiting = ", ".join(one.hostname for one in operations.active(change.db))
-            if waiting:
-                raise Conflict(f"cancel the operations of these hosts first: {waiting}")
-            created_cluster.forget(change.db)
-            member_machines.retire(change.db)
-            renewals.end(change.db, change.at)  # it would go on with the next cluster
-            members.forget(change.db, [one.name for one in members.everyone(change.db)])
+            require_no_operations(change.db)
+            forget_cluster(change)
             if row.exists:
                 message = f"{by} removed the cluster {row.name} from provd"
                 change.note(NewActivity(event=Event.CLUSTER_FORGOTTEN, message=message))
@@ -121,3 +117,18 @@ class ClusterCreator:
             first = self.fleet.host(planned.first_host)
             if self.fleet.store.read(lambda db: operations.active_on(db, first.id)) is not None:
                 raise Conflict(f"{first.hostname} is creating the cluster {planned.name}")
+
+
+def require_no_operations(db: Db) -> None:
+    """Raises `Conflict`. An operation must not see another cluster than the one that it has started with."""
+    if waiting := ", ".join(one.hostname for one in operations.active(db)):
+        raise Conflict(f"cancel the operations of these hosts first: {waiting}")
+
+
+def forget_cluster(change: Change) -> None:
+    """The machines of its members stay known, so that none is erased unchecked."""
+    created_cluster.forget(change.db)
+    member_machines.retire(change.db)
+    renewals.end(change.db, change.at)  # it would go on with the next cluster
+    members.forget(change.db, [one.name for one in members.everyone(change.db)])
+    hosted_members.replace_all(change.db, ())

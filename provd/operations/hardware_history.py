@@ -39,6 +39,12 @@ def record_hardware(change: Change, host_id: HostId, step: Callable[[Hardware], 
         )
 
 
+def replace_hardware(change: Change, host_id: HostId, found: Hardware) -> None:
+    """Save a complete report that does not come from an installer."""
+    hardware.keep(change.db, host_id, found, change.at)
+    record_hardware(change, host_id, lambda _: found)
+
+
 class MemberHardware:
     def __init__(self, fleet: Fleet, connection: ClusterConnection) -> None:
         self._fleet = fleet

@@ -118,6 +118,10 @@ def set_options(db: Db, host_id: HostId, options: HostOptions) -> None:
     db.execute("UPDATE hosts SET options = ? WHERE id = ?", (options_to_json(options), host_id))
 
 
+def rename(db: Db, host_id: HostId, hostname: str) -> None:
+    db.execute("UPDATE hosts SET hostname = ? WHERE id = ?", (hostname, host_id))
+
+
 def set_server_type(db: Db, host_id: HostId, server_type: str) -> None:
     db.execute("UPDATE hosts SET server_type = ? WHERE id = ?", (server_type, host_id))
 
@@ -138,6 +142,14 @@ def set_address(
     db.execute(
         """UPDATE hosts SET ip = ?, hardware_id = ?, memory_mib = coalesce(?, memory_mib) WHERE id = ?""",
         (str(ip), hardware_id, memory_mib, host_id),
+    )
+
+
+def set_found(db: Db, host_id: HostId, ip: IPAddress | None, memory_mib: int | None) -> None:
+    """Store what provd has read from a machine that it has not installed. None keeps the known value."""
+    db.execute(
+        "UPDATE hosts SET ip = coalesce(?, ip), memory_mib = coalesce(?, memory_mib) WHERE id = ?",
+        (str(ip) if ip is not None else None, memory_mib, host_id),
     )
 
 

@@ -13,9 +13,18 @@ from provd.domain.errors import NotFound
 from provd.store import activity
 from provd.store.database import Db
 from provd.web import image_downloads, images
-from provd.web.cluster import cluster, renewal
+from provd.web.cluster import cluster, connection, renewal
 from provd.web.daemon_parts import Parts
-from provd.web.hosts import all_hosts, answer_preview, boot_once, boot_trail, declared_hosts, host, power
+from provd.web.hosts import (
+    all_hosts,
+    answer_preview,
+    boot_once,
+    boot_trail,
+    declared_hosts,
+    host,
+    inspection,
+    power,
+)
 from provd.web.hosts import api as hosts_api
 from provd.web.http import assets, compression, errors, idempotency, request_security
 from provd.web.http import events as event_stream
@@ -93,6 +102,8 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(access.blueprint(parts.config, parts.fleet, pages, logins))
     app.register_blueprint(backup.blueprint(parts.store))
     app.register_blueprint(cluster.blueprint(parts, pages))
+    app.register_blueprint(connection.blueprint(parts))
+    app.register_blueprint(inspection.blueprint(parts, pages))
     app.register_blueprint(renewal.blueprint(parts))
     app.register_blueprint(security.blueprint(parts.config, pages))
     for page in (answer_preview, declared_hosts, leftovers, readiness, status, system_disks, wipe):

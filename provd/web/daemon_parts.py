@@ -32,6 +32,9 @@ from provd.operations.machines.installer_requests import InstallerRequests
 from provd.operations.machines.live_reports import LiveReports
 from provd.operations.mark_ready import ReadyMarker
 from provd.operations.network_start import NetworkStart
+from provd.operations.onboarding.add_machine import MachineAdder
+from provd.operations.onboarding.connect_cluster import ClusterConnector
+from provd.operations.onboarding.import_members import MemberImporter
 from provd.operations.rebuild import RebuildStarter
 from provd.operations.registration import HostRegistry
 from provd.operations.renew_cluster import ClusterRenewer
@@ -67,6 +70,9 @@ class Parts:
     rebuild_starter: RebuildStarter
     ready_marker: ReadyMarker
     cluster_creator: ClusterCreator
+    cluster_connector: ClusterConnector
+    member_importer: MemberImporter
+    machine_adder: MachineAdder
     cluster_renewer: ClusterRenewer
     decommission_starter: DecommissionStarter
     wipe_starter: WipeStarter

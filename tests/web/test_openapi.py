@@ -52,6 +52,8 @@ CHECKS = [
 NOT_SENT = {
     "/events": "It does not end.",
     "/api/images/downloads": "It contacts any URL.",
+    "/api/cluster/connection": "It contacts any address.",
+    "/api/cluster/connection/fingerprint": "It contacts any address.",
     "/healthz": "No request is invalid.",
     "/api/hosts/{host_id}/power": "It sends packets to the network.",
 }

@@ -4,6 +4,7 @@ import hmac
 from typing import Any
 
 from deploy.lab.cluster.options import text
+from deploy.lab.cluster.pveum import remove_user
 from deploy.lab.cluster.request import Request
 from deploy.lab.cluster.tickets import EVERYTHING, ROOT, ApiError
 
@@ -60,6 +61,17 @@ def _base(request: Request, ticket: str) -> dict[str, Any]:
     name = {"clustername": request.state.name} if request.state.name else {}
     token = request.view.authority.csrf_token(ROOT)
     return {"username": ROOT, "ticket": ticket, "CSRFPreventionToken": token, **name}
+
+
+def users(request: Request) -> Any:
+    return [{"userid": name, "enable": 1} for name in (ROOT, *request.state.users)]
+
+
+def delete_user(request: Request) -> None:
+    user = request.arguments["user"]
+    with request.view.cluster.edit() as state:
+        if not remove_user(state, user):
+            raise ApiError(500, f"delete user failed: no such user ('{user}')")
 
 
 def permissions(request: Request) -> Any:

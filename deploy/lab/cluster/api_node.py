@@ -14,7 +14,21 @@ def network(request: Request) -> Any:
         {"iface": name, "type": "eth", "exists": 1}
         | ({"altnames": [f"enx{mac.replace(':', '')}"]} if is_new else {})
         for name, mac in _cards(request).items()
-    ]
+    ] + [row for row in _configured(request) if row["iface"] not in _cards(request)]
+
+
+def _configured(request: Request) -> list[dict[str, str]]:
+    """Bridges, bonds and VLANs, with the keys that say what they are built on."""
+    keys = {"bridge-ports": "bridge_ports", "bond-slaves": "slaves", "gateway": "gateway", "address": "cidr"}
+    text = "".join(file.read_text() for file in _files(request, "etc/network/interfaces"))
+    found = []
+    for name, options in re.findall(r"^iface (\S+).*\n((?:[ \t]+.*\n)*)", text, re.MULTILINE):
+        pairs = re.findall(r"^\s+(\S+)\s+(.*)", options, re.MULTILINE)
+        row = {keys[key]: value for key, value in pairs if key in keys}
+        kind = "bridge" if "bridge_ports" in row else "bond" if "slaves" in row else "vlan"
+        if row:
+            found.append({"iface": name, "type": kind, **row})
+    return found
 
 
 def report(request: Request) -> Any:

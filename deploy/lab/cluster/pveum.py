@@ -7,7 +7,7 @@ import uuid
 
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.services import cluster_of
-from deploy.lab.cluster.state import Token
+from deploy.lab.cluster.state import ClusterState, Token
 
 ROLES = {"PVEAuditor": ["Datastore.Audit", "Sys.Audit", "VM.Audit"]}
 """The supported privileges of some roles."""
@@ -19,10 +19,8 @@ def pveum(machine: Machine, words: list[str]) -> int:
             return _die("cfs-lock 'file-user_cfg' error: no quorum!")
         match words:
             case ["user", "delete", user]:
-                if state.users.pop(user, None) is None:
+                if not remove_user(state, user):
                     return _die(f"delete user failed: no such user ('{user}')")
-                for name in [name for name in state.tokens if name.startswith(f"{user}!")]:
-                    del state.tokens[name]
             case ["user", "add", user, "--comment", _]:
                 if user in state.users:
                     return _die(f"create user failed: user '{user}' already exists")
@@ -41,6 +39,15 @@ def pveum(machine: Machine, words: list[str]) -> int:
             case _:
                 return _die(f"the simulated pveum does not support: {' '.join(words)}")
     return 0
+
+
+def remove_user(state: ClusterState, user: str) -> bool:
+    """With its tokens. Returns whether it existed."""
+    if state.users.pop(user, None) is None:
+        return False
+    for name in [name for name in state.tokens if name.startswith(f"{user}!")]:
+        del state.tokens[name]
+    return True
 
 
 def _die(message: str) -> int:

@@ -33,6 +33,8 @@ ROUTES = (
     route("GET", "/access/domains", "world", api_access.domains),
     route("GET", "/access/ticket", "world", api_access.no_ticket),
     route("POST", "/access/ticket", "world", api_access.create_ticket),
+    route("GET", "/access/users", "any", api_access.users),
+    route("DELETE", "/access/users/{user}", "root", api_access.delete_user),
     route("GET", "/access/permissions", "any", api_access.permissions),
     route("GET", "/cluster/status", "Sys.Audit", api_status.cluster_status),
     route("GET", "/cluster/resources", "any", api_status.resources),

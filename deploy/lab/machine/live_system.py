@@ -72,6 +72,10 @@ class LiveSystem:
                 states[disk.name] = "erased 100 overwrite"
             await self._report(states)
 
+    async def run_inspection(self) -> None:
+        """Report the machine until provd lets it boot again. Raises `Refused`."""
+        await self._ask_disks("hardware", "boot")
+
     async def inspect(self) -> Sequence[str]:
         """Returns the devices that the installer will erase, once provd knows them. Raises `Refused`."""
         return await self._ask_disks("inspection", "install")
@@ -129,6 +133,9 @@ class LiveSystem:
                 for disk in self.hardware.disks
             ],
         }
+        if kind == "hardware":
+            lease = self.hardware.lease
+            body["lease"] = {"cidr": lease.cidr, "gateway": lease.gateway, "dns": lease.dns}
         while True:
             order = await self._post(kind, json.dumps(body))
             if order.startswith(verb):

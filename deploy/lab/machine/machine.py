@@ -213,6 +213,10 @@ class Machine:
             if settings["task"] == "wipe":
                 await system.run_wipe()
                 return None
+            if settings["task"] == "inspect":
+                await system.run_inspection()
+                self.boot_order.choose_network_once()
+                return None
             disks = await system.inspect()
             if settings["task"] == "install" or await system.run_test(disks):
                 return await system.download_iso()

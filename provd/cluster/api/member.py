@@ -153,19 +153,29 @@ class Member:
 
     async def log_in(self, password: Secret) -> None:
         """As root@pam. Raises `LoginRefused` if the password is invalid or not sufficient."""
-        path = "/access/ticket"
-        response = await self.send("POST", path, {"username": ROOT, "password": password.reveal()})
-        if response.status_code == 401:
+        answer = await self.request_ticket(password)
+        if answer is None:
             raise LoginRefused(
                 f"{self.name} rejected the cluster's root password: enter the correct one for the next"
                 " rebuild, or correct credentials.cluster_password_file"
             )
-        answer = parse(Ticket, read_response(response, f"{self.name}{path}"), f"{self.name}{path}")
         if answer.NeedTFA:
             raise LoginRefused(
-                f"root@pam has a second factor on {self.name}, which provd does not support: remove it under"
-                " Datacenter > Permissions > Two Factor"
+                f"root@pam has a second factor on {self.name}, so its password is not enough: give provd an"
+                " API token and an SSH key, for example with `provd cluster connect`"
             )
+        self.use_ticket(answer)
+
+    async def request_ticket(self, password: Secret, *, challenge: str = "") -> Ticket | None:
+        """None: it was rejected. With the ticket of a `challenge`, `password` is the second factor."""
+        path = "/access/ticket"
+        form = {"username": ROOT, "password": password.reveal()}
+        response = await self.send("POST", path, form | ({"tfa-challenge": challenge} if challenge else {}))
+        if response.status_code == 401:
+            return None
+        return parse(Ticket, read_response(response, f"{self.name}{path}"), f"{self.name}{path}")
+
+    def use_ticket(self, answer: Ticket) -> None:
         self.user = ROOT
         # Tickets can contain characters that end a cookie (RFC 6265 §4.1.1).
         self.headers["Cookie"] = f"PVEAuthCookie={quote(answer.ticket, safe='')}"

@@ -1,36 +1,28 @@
 """A shell script for the first host of a new cluster. PROVD_ROOT is a prefix for paths, for tests."""
 
-import json
 import re
 from collections.abc import Sequence
 
 from attrs import frozen
 
 from provd.cluster.credentials.api_token import ApiToken
+from provd.cluster.credentials.commands import ADD_KEY, ADD_TOKEN, parse_token
 from provd.cluster.ssh.shell import shell
 from provd.domain.errors import JoinFailed
 from provd.domain.hosts import IPAddress
-from provd.domain.text.secrets import Secret
 from provd.system.keys import KeyPair
 
 USER = "provd@pve"
 
-# It can run again after a lost connection. The value of a token cannot be read a second time, so the user is
-# created again, which deletes the former token.
+# It can run again after a lost connection.
 # /etc/pve stays read-only for some seconds after corosync has quorum. `pvecm updatecerts` waits for that.
 _CREATE = f"""\
-r="${{PROVD_ROOT:-}}" key="$1"
+r="${{PROVD_ROOT:-}}" key="$1" user={USER}
 shift
 [ -e "$r/etc/pve/corosync.conf" ] || pvecm create "$@" >&2 || exit
 systemctl start corosync && pvecm updatecerts >&2 || exit
-keys="$r/etc/pve/priv/authorized_keys"
-grep -qsF -- "$key" "$keys" || echo "$key" >>"$keys" || exit
-pveum user delete {USER} >/dev/null 2>&1
-pveum user add {USER} --comment "provd, reads the state of the cluster" >&2 \\
-    && pveum acl modify / --users {USER} --roles PVEAuditor >&2 \\
-    && openssl x509 -noout -fingerprint -sha256 -in "$r/etc/pve/local/pve-ssl.pem" \\
-    && pveum user token add {USER} reads --privsep 0 --output-format json
-"""
+{ADD_KEY}openssl x509 -noout -fingerprint -sha256 -in "$r/etc/pve/local/pve-ssl.pem" || exit
+{ADD_TOKEN}"""
 
 
 @frozen(kw_only=True)
@@ -51,11 +43,7 @@ def create_command(name: str, addresses: Sequence[IPAddress], key: KeyPair) -> s
 def parse_created(output: str) -> NewCluster:
     """Raises `JoinFailed`."""
     fingerprint = re.search(r"=((?:[0-9A-F]{2}:){31}[0-9A-F]{2})$", output, re.MULTILINE)
-    try:
-        token = json.loads(output[output.index("{") :])
-        line = Secret(f"{token['full-tokenid']}={token['value']}")
-    except (ValueError, LookupError, TypeError):
-        line = None
-    if fingerprint is None or line is None:
+    token = parse_token(output)
+    if fingerprint is None or token is None:
         raise JoinFailed("the new cluster reported no certificate or no API token")
-    return NewCluster(fingerprint=fingerprint[1], token=ApiToken.parse(line))
+    return NewCluster(fingerprint=fingerprint[1], token=token)

@@ -129,7 +129,7 @@ class Disk:
 @frozen(kw_only=True)
 class Hardware:
     identity: str
-    """Identifies the machine. Reports of another machine are discarded."""
+    """Identifies the machine. Reports of another machine are discarded. Empty: no installer sent it."""
     product: str
     """The product name of the machine, like `NUC11TNHi5`."""
     installer: tuple[int, int]
@@ -174,7 +174,7 @@ def with_listed(known: tuple[Disk, ...] | None, listed: Iterable[Disk]) -> tuple
 
 def differences(before: Hardware, after: Hardware) -> Iterator[str]:
     """What has changed, as `16 GiB less memory`. Unknown values are not compared."""
-    if before.identity != after.identity:
+    if before.identity and after.identity and before.identity != after.identity:
         yield f"another machine, {after.product or 'of an unknown model'}"
     if before.memory_mib and after.memory_mib:
         gib = round((after.memory_mib - before.memory_mib) / 1024 / (1 - KERNEL_SHARE), 1)

@@ -12,8 +12,8 @@ restart() {
     exit 1
 }
 
-# Like `restart`, also if the network was selected for this boot only: UEFI is told to use the same entry again.
-boot_again() {
+# The network may have been selected for this boot only, so UEFI is told to use the same entry again.
+boot_from_network_next() {
     variables=/sys/firmware/efi/efivars global=8be4df61-93ca-11d2-aa0d-00e098032b8c
     modprobe -q efivarfs
     if mount -t efivarfs efivarfs $variables 2>/dev/null && [ -e $variables/BootCurrent-$global ]; then
@@ -21,6 +21,11 @@ boot_again() {
         { printf '\7\0\0\0'; dd if=$variables/BootCurrent-$global | tail -c 2; } >/tmp/boot-next 2>/dev/null
         dd if=/tmp/boot-next of=$variables/BootNext-$global conv=notrunc 2>/dev/null
     fi
+}
+
+# Like `restart`, and from the network again.
+boot_again() {
+    boot_from_network_next
     restart "$*"
 }
 

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from provd.domain.operations import Kind
-from provd.operations.kinds import rebuild, removal, repair
+from provd.operations.kinds import inspection, rebuild, removal, repair
 from provd.operations.kinds.definition import Definition
 
 KINDS: Mapping[Kind, Definition] = {
@@ -11,6 +11,7 @@ KINDS: Mapping[Kind, Definition] = {
     Kind.REJOIN: rebuild.REJOIN,
     Kind.DECOMMISSION: removal.DECOMMISSION,
     Kind.WIPE: removal.WIPE,
+    Kind.INSPECTION: inspection.INSPECTION,
     Kind.PROFILE: repair.PROFILE,
     Kind.REPAIR: repair.REPAIR,
 }

@@ -37,8 +37,8 @@ class _Offer:
 
     operation: Operation
     base_url: str
-    erases: bool
-    """It boots the live system to erase disks. Nothing is installed."""
+    live_only: bool
+    """It boots the live system to inspect the machine or to erase disks. Nothing is installed."""
 
 
 class BootScripts:
@@ -82,7 +82,7 @@ class BootScripts:
         if offer is None:
             return scripts.local_disk_script(known.hostname, local_boot)
         arguments = self._server_types.installer_arguments(known)
-        if offer.erases:
+        if offer.live_only:
             return scripts.live_script(
                 hostname=known.hostname,
                 base_url=offer.base_url,
@@ -108,7 +108,7 @@ class BootScripts:
         if offer is None:
             return grub.local_disk_script(known.hostname)
         arguments = self._server_types.installer_arguments(known)
-        if offer.erases:
+        if offer.live_only:
             return grub.live_script(hostname=known.hostname, base_url=offer.base_url, arguments=arguments)
         return grub.installer_script(
             hostname=known.hostname,
@@ -119,9 +119,9 @@ class BootScripts:
 
     async def _offer(self, host: Host, address: str) -> _Offer | None:
         """What the machine may start now. None: it boots from its disk. Records the request."""
-        if (wipe := self._installer_access.wipe_of(host)) is not None:
+        if (live := self._installer_access.live_task_of(host)) is not None:
             self._live_script_fetched(host, address)
-            return _Offer(wipe, self._installer_access.base_url(wipe), erases=True)
+            return _Offer(live, self._installer_access.base_url(live), live_only=True)
         host = await self._script_fetched(host, address)
         if self._fleet.boots(host) is not Boots.INSTALLER:
             return None
@@ -129,7 +129,7 @@ class BootScripts:
         await self._disks.restarted(active)
         operation = active.operation
         elsewhere = self._config.proxmox.installer_url
-        return _Offer(operation, elsewhere or self._installer_access.base_url(operation), erases=False)
+        return _Offer(operation, elsewhere or self._installer_access.base_url(operation), live_only=False)
 
     def _form(self, operation: Operation, version: IpxeVersion | None) -> scripts.Form:
         if self._config.proxmox.installer_url:

@@ -15,6 +15,7 @@ from provd.images.installer_access import InstallerAccess
 from provd.installer.reports import parse_udev_info
 from provd.operations.machines.active_host import authenticated_host
 from provd.operations.machines.disk_reports import DiskReports
+from provd.operations.machines.inspection_reports import HARDWARE, InspectionReports
 from provd.operations.machines.installer_log_reports import INSTALLER_LOG, InstallerLogReports
 from provd.operations.machines.wipe_reports import WipeReports
 from provd.operations.runner import Operations
@@ -50,6 +51,9 @@ class LiveReports:
 
         Raises `MachineRefused` if the host does not run the live system for its operation.
         """
+        if kind == HARDWARE:
+            inspections = InspectionReports(self.fleet, self.installer_access, self.wipe_reports)
+            return await inspections.report(host_id, token, body, address)
         token_of = self.installer_access.live_token
         active = authenticated_host(self.fleet, host_id, token, lambda operation: token_of(operation.id))
         if self.fleet.store.read(lambda db: wipes.find(db, active.operation.id)) is not None:

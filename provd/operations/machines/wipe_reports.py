@@ -64,7 +64,7 @@ class WipeReports:
         host, operation = active.host, active.operation
         if operation.paused:
             return WAIT
-        self._check_machine(host, info, address)
+        self.check_machine(host, info, address)
         wipe = self.fleet.store.read(lambda db: wipes.get(db, operation.id))
         if wipe.ordered_at is not None:
             # The order has the names of the disks, which can change, for example when one is plugged in.
@@ -104,7 +104,7 @@ class WipeReports:
             raise MachineRefused(f"{operation.kind} {operation.id} has ended")
         return answer
 
-    def _check_machine(self, host: Host, info: LiveInfo, address: str) -> None:
+    def check_machine(self, host: Host, info: LiveInfo, address: str) -> None:
         """Raises `MachineRefused` if this is not the machine of `host`. Anyone can have its MAC."""
         links = [link.mac for link in info.links]
         known = self.fleet.store.read(lambda db: identities.get(db, host.id)).known

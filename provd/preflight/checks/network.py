@@ -16,7 +16,7 @@ from provd.domain.cluster.links import (
     host_addresses,
 )
 from provd.domain.errors import Invalid
-from provd.domain.hosts import StaticAddress
+from provd.domain.hosts import IPAddress, StaticAddress
 from provd.domain.installation.install_plan import check_plan
 from provd.domain.installation.network import (
     IPInterface,
@@ -136,7 +136,7 @@ def kept_address(facts: Facts) -> StaticAddress | None:
         address is None
         or isinstance(facts.plan, str)
         or facts.plan.address
-        or address.cidr.ip == facts.host.ip
+        or address.cidr.ip == _installed_ip(facts)
     ):
         return None
     if not _has_management_port(facts, facts.plan.management_nic):
@@ -146,6 +146,12 @@ def kept_address(facts: Facts) -> StaticAddress | None:
     except Invalid:
         return None
     return address
+
+
+def _installed_ip(facts: Facts) -> IPAddress | None:
+    """The address that the host got from its last installation. An imported member has had none."""
+    is_imported = facts.hardware is not None and not facts.hardware.identity
+    return None if is_imported and facts.host.hardware_id is None else facts.host.ip
 
 
 def _has_management_port(facts: Facts, configured: str | None) -> bool:
@@ -166,7 +172,7 @@ def member_address(facts: Facts) -> Check | None:
     if facts.member is None:
         return None
     present = static.cidr.ip if static else facts.member.address if facts.member.online else None
-    if present is None or present == (wanted.cidr.ip if wanted else facts.host.ip):
+    if present is None or present == (wanted.cidr.ip if wanted else _installed_ip(facts)):
         return None
     if wanted is not None:
         return warning("address", f"{facts.name} moves from {present} to {wanted.cidr.ip}.")

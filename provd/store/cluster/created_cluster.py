@@ -1,4 +1,4 @@
-"""The cluster that provd has created, or is about to create. There is at most one."""
+"""The cluster that provd has created or connected, or is about to create. There is at most one."""
 
 from attrs import frozen
 

@@ -1,33 +1,25 @@
 """What operations have erased, or will erase."""
 
-import json
 from collections.abc import Callable
-from datetime import datetime
 
-import attrs
-
-from provd.domain.hosts import HostId, Mac, OperationId
+from provd.domain.hosts import HostId, OperationId
 from provd.domain.machines.wipe import Wipe
-from provd.domain.text.input_parser import new_parser
 from provd.store import operations
-from provd.store.database import Db, moment, timestamp
-
-PARSER = new_parser(strict=False)
-PARSER.register_structure_hook(datetime, lambda value, _: moment(value))
+from provd.store.database import Db
+from provd.store.machines import records
 
 
 def put(db: Db, operation_id: OperationId, wipe: Wipe) -> None:
-    record = attrs.asdict(wipe, value_serializer=lambda _, __, value: _plain(value))
     db.execute(
         "INSERT OR REPLACE INTO wipes (operation_id, record) VALUES (?, ?)",
-        (operation_id, json.dumps(record, ensure_ascii=False)),
+        (operation_id, records.dump(wipe)),
     )
 
 
 def find(db: Db, operation_id: OperationId) -> Wipe | None:
     """None: the operation erases no disks, except for an installation."""
     row = db.execute("SELECT record FROM wipes WHERE operation_id = ?", (operation_id,)).fetchone()
-    return PARSER.structure(json.loads(row["record"]), Wipe) if row is not None else None
+    return records.load(row["record"], Wipe) if row is not None else None
 
 
 def get(db: Db, operation_id: OperationId) -> Wipe:
@@ -57,9 +49,3 @@ def with_certificate(db: Db, limit: int, host_id: HostId | None = None) -> list[
         (host_id, limit),
     )
     return [OperationId(row["operation_id"]) for row in rows]
-
-
-def _plain(value: object) -> object:
-    if isinstance(value, datetime):
-        return timestamp(value)
-    return str(value) if isinstance(value, Mac) else value

@@ -11,6 +11,7 @@ from provd.operations.create_cluster import ClusterRequest
 from provd.store import hosts
 from provd.store.cluster.departures import LockHolder
 from provd.store.database import Db
+from provd.web.cluster.connection import connection_context
 from provd.web.cluster.renewal import renewal_view
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.checked_hosts import CheckedHosts, checked_hosts
@@ -118,6 +119,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             renewal=renewal_view(parts),
             renewable=renewable_views(parts),
             checked=(),
+            **connection_context(parts),
             hosts=[] if parts.cluster_access.exists else parts.store.read(candidates),
         )
 

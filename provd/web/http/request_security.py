@@ -120,6 +120,7 @@ ROUTES = (
     RouteClass(r"/static/.+|/favicon\.ico|/healthz", Plane.PUBLIC, 0),
     RouteClass(r"/api/images/uploads/{}", Plane.OPERATOR, 1024 * KIB, Body.CHUNK, write=Role.ADMIN),
     RouteClass(r"/api/images(/.+)?", Plane.OPERATOR, 64 * KIB, Body.JSON, write=Role.ADMIN),
+    RouteClass(r"/api/cluster/connection(/.+)?", Plane.OPERATOR, 4 * KIB, Body.JSON, write=Role.ADMIN),
     RouteClass(r"/api/logins(/token)?", Plane.PUBLIC, 1 * KIB, Body.JSON),
     RouteClass(r"/api/tokens/own", Plane.OPERATOR, 0, write=Role.VIEW),
     RouteClass(

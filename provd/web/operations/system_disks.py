@@ -7,6 +7,7 @@ from quart import Blueprint, g
 
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
+from provd.domain.machines.hardware import Disk
 from provd.store import operations
 from provd.store.machines import disk_selections
 from provd.web.daemon_parts import Parts
@@ -75,16 +76,20 @@ def system_disks_view(parts: Parts, operation_id: OperationId) -> SystemDisksVie
         "count": len(selection.names),
         "needs_restart": bool(question) and selection.installer_disks is not None,
         "disks": [
-            {
-                "key": selection.latest.key(disk),
-                "device": disk.device,
-                "model": disk.model,
-                "serial": disk.serial_number,
-                "size": disk.size,
-                "usb": disk.usb,
-                "contents": disk.contents,
-                "selected": disk in erased,
-            }
+            inspected_disk_view(disk, selection.latest.key(disk), selected=disk in erased)
             for disk in selection.latest.disks
         ],
+    }
+
+
+def inspected_disk_view(disk: Disk, key: str, *, selected: bool) -> InspectedDiskView:
+    return {
+        "key": key,
+        "device": disk.device,
+        "model": disk.model,
+        "serial": disk.serial_number,
+        "size": disk.size,
+        "usb": disk.usb,
+        "contents": disk.contents,
+        "selected": selected,
     }

@@ -149,7 +149,7 @@ async def test_a_second_factor(tmp_path: Path) -> None:
     async with served(tmp_path) as lab:
         with lab.cluster.edit() as state:
             state.tfa = "totp"
-        with pytest.raises(LoginRefused, match=r"second factor.*Two Factor"):
+        with pytest.raises(LoginRefused, match=r"second factor.*provd cluster connect"):
             async with lab.open():
                 raise AssertionError("not reached")
 

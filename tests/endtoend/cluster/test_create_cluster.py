@@ -44,7 +44,7 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
     assert "already has a cluster" in again["detail"]
 
     # provd can forget it. Its members keep running.
-    assert "Forget the cluster homelab?" in (await bare.client.get("/cluster")).text
+    assert "Disconnect the cluster homelab?" in (await bare.client.get("/cluster")).text
     await bare.call("DELETE", "/api/cluster/create", expect=422)
     await bare.call("DELETE", "/api/cluster/create?name=homelab", expect=204)
     assert set(bare.member_states().values()) == {True}

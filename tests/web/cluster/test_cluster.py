@@ -201,13 +201,13 @@ async def test_an_unreachable_cluster(tmp_path: Path) -> None:
 
 
 async def test_without_a_cluster(tmp_path: Path) -> None:
-    """The page says so and has no buttons."""
+    """The page offers to connect one, and has nothing to check or to select."""
     async with open_parts_in(tmp_path, {}) as parts:
         lab = Lab(Cluster(tmp_path), parts)
         parts.cluster_monitor.last = ClusterSnapshot(at=now(), survey=None, failure="", checks=())
         html = await lab.page()
     assert "Create a cluster" in html
-    assert "<form id=" not in html
+    assert re.findall(r'<form id="(.*?)"', html) == ["find-form", "connect-form"]
 
 
 async def renew(parts: Parts) -> Operation:

@@ -1,0 +1,130 @@
+"""`provd host inspect` and `provd host install`: add a new machine."""
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import WrongUse
+from provd.cli.operations import finish
+from provd.cli.output import (
+    confirm,
+    host_argument,
+    output_option,
+    print_fields,
+    print_json,
+    print_table,
+    wait_option,
+    yes_option,
+)
+from provd.cli.system_disks import contents
+from provd.cli.wipe import described
+from provd.domain.errors import Invalid
+from provd.domain.hosts import Mac
+from provd.domain.text.wording import size
+
+
+@click.command()
+@host_argument
+@click.option("--type", "server_type", metavar="KEY", help="For a discovered machine, if there are several.")
+@click.option("--show", is_flag=True, help="Only show the result of the last inspection.")
+@output_option
+@click.pass_obj
+def inspect(client: Client, host: str, server_type: str | None, show: bool, output: str) -> None:
+    """Read the hardware and disks of a machine. Nothing is erased.
+
+    HOST can be the MAC address of a discovered machine, which is registered then. Boot the machine from the
+    network while this command waits. Afterwards, `provd host install` installs it.
+    """
+    if show:
+        host_id = client.host(host)["id"]
+    else:
+        if (mac := _discovered(client, host)) is not None:
+            started = client.post(f"/api/sightings/{mac}/inspect", {"server_type": server_type})
+        else:
+            started = client.post(f"/api/hosts/{client.host(host)['id']}/inspect")
+        finish(client, started, True, "table")
+        host_id = started["host_id"]
+    found = client.get(f"/api/hosts/{host_id}/inspection")
+    if output == "json":
+        print_json(found)
+        return
+    print_fields(
+        {
+            "Host": found["hostname"],
+            "Machine": found["machine"],
+            "Memory": found["memory_mib"] and size(found["memory_mib"] << 20),
+            "Address": found["address"] and found["address"]["cidr"],
+        }
+    )
+    rows = [
+        (one["key"], described(one), contents(one), "yes" if one["selected"] else "")
+        for one in found["disks"]
+    ]
+    print_table(("key", "disk", "contents", "proposed"), rows, none="The machine has reported no disk")
+    if rows:
+        click.echo(f"To install it: provd host install {found['hostname']} --disk KEY", err=True)
+
+
+def _discovered(client: Client, text: str) -> Mac | None:
+    """The MAC address in `text`, unless a host has it."""
+    try:
+        mac = Mac.parse(text)
+    except Invalid:
+        return None
+    return None if any(host["mac"] == str(mac) for host in client.hosts()) else mac
+
+
+@click.command()
+@host_argument
+@click.option("--name", help="Its name. Default: the one that it has in provd.")
+@click.option("--disk", "keys", multiple=True, metavar="KEY", help="Erase this disk. Default: a blank one.")
+@click.option("--address", "cidr", metavar="IP/PREFIX", help="Default: the one that it got by DHCP.")
+@click.option("--gateway", metavar="IP")
+@click.option("--dns", metavar="IP")
+@click.option("--new-cluster", metavar="NAME", help="Create a cluster with this host.")
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def install(
+    client: Client,
+    host: str,
+    name: str | None,
+    keys: tuple[str, ...],
+    cidr: str | None,
+    gateway: str | None,
+    dns: str | None,
+    new_cluster: str | None,
+    waits: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Confirm an inspected machine, install it, and add it to the cluster. Erases the disk."""
+    host_id = client.host(host)["id"]
+    found = client.get(f"/api/hosts/{host_id}/inspection")
+    disks = _choose(found, keys)
+    given = {key: value for key, value in (("cidr", cidr), ("gateway", gateway), ("dns", dns)) if value}
+    request = {
+        "inspection": found["operation_id"],
+        "hostname": name or found["hostname"],
+        "disks": [disk["key"] for disk in disks],
+        "address": {**(found["address"] or {}), **given} or None,
+        "new_cluster": new_cluster,
+    }
+    erased = "; ".join(f"{described(disk)}: {contents(disk)}" for disk in disks)
+    confirm(f"This installs {request['hostname']} on {found['machine']}, and erases {erased}. Continue?", yes)
+    started = client.post(f"/api/hosts/{host_id}/install", request)
+    finish(client, started, waits, output)
+
+
+def _choose(found: Json, keys: tuple[str, ...]) -> list[Json]:
+    """A disk with data is only erased if it is named."""
+    if found["outcome"] != "done":
+        raise WrongUse(
+            f"The inspection has no result. To follow it: provd operation log -f {found['operation_id']}"
+        )
+    by_key = {disk["key"]: disk for disk in found["disks"]}
+    chosen = keys or [key for key, disk in by_key.items() if disk["selected"] and disk["contents"] == []]
+    if not chosen or any(key not in by_key for key in chosen):
+        listed = "; ".join(f"{key}: {described(disk)}, {contents(disk)}" for key, disk in by_key.items())
+        raise WrongUse(f"Select the disk to erase with --disk KEY. The machine has: {listed or 'no disk'}")
+    return [by_key[key] for key in chosen]

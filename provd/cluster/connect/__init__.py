@@ -1,0 +1,1 @@
+"""Gives provd its own access to an existing cluster, and takes it away again."""

@@ -1,0 +1,61 @@
+"""Finds the member that an operator means, and its certificate. Nothing secret is sent."""
+
+import socket
+from ipaddress import ip_address
+from urllib.parse import urlsplit
+
+import trio
+
+from provd.cluster.api.member import CertificateChanged, check_certificate
+from provd.config.fields import machine_address
+from provd.domain.errors import ClusterFailed, Invalid
+from provd.domain.hosts import IPAddress
+
+SECONDS = 15.0
+NO_CERTIFICATE = "00" * 32
+
+
+def parse_address(text: str, port: int) -> str:
+    """The name or IP address in `text`, which can be the URL of the web interface. Raises `Invalid`."""
+    text = text.strip()
+    try:
+        return str(ip_address(text))
+    except ValueError:
+        pass
+    try:
+        url = urlsplit(text if "//" in text else f"//{text}")
+        name, given = url.hostname or "", url.port
+        is_valid = bool(name.encode("idna")) and name.isprintable() and " " not in name
+    except ValueError:
+        is_valid = False
+    if not is_valid:
+        raise Invalid("enter the IP address or the name of a cluster member, like 192.168.1.11", "address")
+    if given not in (None, port):
+        raise Invalid(f"provd reaches Proxmox VE on port {port} (proxmox.api_port), not {given}", "address")
+    return name
+
+
+async def resolve(text: str, port: int) -> IPAddress:
+    """IPv4 if the name has both kinds of addresses. Raises `Invalid`."""
+    name = parse_address(text, port)
+    try:
+        with trio.fail_after(SECONDS):
+            found = await trio.socket.getaddrinfo(name, port, type=socket.SOCK_STREAM)
+        return machine_address(str(min(found, key=lambda one: one[0] != socket.AF_INET)[4][0]))
+    except (OSError, UnicodeError, trio.TooSlowError) as exc:
+        raise Invalid(f"provd cannot resolve the name {name[:80]}: enter its IP address", "address") from exc
+    except Invalid as exc:
+        raise Invalid(str(exc), "address") from exc
+
+
+async def read_fingerprint(address: IPAddress, port: int) -> str:
+    """The SHA-256 of the certificate at this address. Raises `Invalid` if there is none."""
+    problem = f"{address} did not respond within {SECONDS:.0f} s"
+    with trio.move_on_after(SECONDS):
+        try:
+            await check_certificate(str(address), port, NO_CERTIFICATE)
+        except CertificateChanged as exc:
+            return exc.actual
+        except ClusterFailed as exc:
+            problem = str(exc)
+    raise Invalid(f"{problem}. Check the address, and that the member is running", "address")

@@ -1,0 +1,103 @@
+"""Creates provd's SSH key and API token in a cluster, with one login as root.
+
+No API call installs an SSH key, so the shell of the web interface does it. That shell also tells the member's
+SSH host keys, so the certificate that the operator has accepted vouches for them.
+"""
+
+from collections.abc import Sequence
+
+import trio
+from attrs import define, frozen
+
+from provd.cluster.api.member import Member
+from provd.cluster.api.root_shell import run_as_root
+from provd.cluster.connect.revoke import key_remains, user_remains
+from provd.cluster.credentials import commands
+from provd.cluster.credentials.api_token import ApiToken
+from provd.cluster.ssh.key_removal import remove_key_command
+from provd.config.provisioning import SshSection
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.hosts import IPAddress
+from provd.domain.text.untrusted_json import one_line
+from provd.system.keys import KeyPair
+from provd.system.ssh import connect
+
+LOGIN_SECONDS = 20.0
+TOKEN_SECONDS = 90.0
+
+
+@frozen(kw_only=True)
+class Granted:
+    token: ApiToken
+    host_keys: Sequence[str]
+
+
+@define(kw_only=True, eq=False)
+class Grant:
+    """One attempt. It remembers what `undo` has to remove."""
+
+    root: Member
+    """Logged in as root@pam."""
+    address: IPAddress
+    ssh: SshSection
+    key: KeyPair
+    user: str
+    _may_have_key: bool = False
+    _may_have_user: bool = False
+
+    async def run(self) -> Granted:
+        """Returns when both the key and the token have worked. Raises `ClusterFailed`."""
+        self._may_have_key = True
+        done = await run_as_root(self.root, commands.add_key_command(self.key))
+        host_keys = commands.parse_host_keys(done.stdout)
+        if done.exit_status != 0 or not host_keys:
+            said = one_line(done.stdout) or "no output"
+            raise ClusterFailed(f"provd could not add its SSH key on {self.root.node_name}: {said}")
+        try:
+            token = await self._add_token(host_keys)
+        except (SshFailed, trio.TooSlowError) as exc:
+            raise ClusterFailed(
+                f"SSH to {self.root.node_name} failed: {str(exc) or 'no response'}",
+                advice=[f"provd needs to log in as {self.ssh.user} with a key, on port {self.ssh.port}"],
+            ) from exc
+        await Member(self.root.name, self.root.client).use_token(token)
+        return Granted(token=token, host_keys=host_keys)
+
+    async def _add_token(self, host_keys: Sequence[str]) -> ApiToken:
+        with trio.fail_after(LOGIN_SECONDS) as limit:
+            async with connect(str(self.address), self.ssh.port, self.ssh.user, self.key, host_keys) as way:
+                limit.relative_deadline = TOKEN_SECONDS
+                self._may_have_user = True
+                done = await way.run(commands.add_token_command(self.user))
+        token = commands.parse_token(done.stdout)
+        if token is None:
+            raise ClusterFailed(f"{self.root.node_name} could not create an API token: {done.last_lines}")
+        return token
+
+    @property
+    def leftovers(self) -> list[str]:
+        """What may be in the cluster, with the way to remove it."""
+        return [
+            *([user_remains(self.user)] if self._may_have_user else []),
+            *([key_remains(self.key)] if self._may_have_key else []),
+        ]
+
+    async def undo(self) -> None:
+        """Remove what `run` has created. `leftovers` has the rest."""
+        if self._may_have_user:
+            self._may_have_user = not await self._remove_user()
+        if self._may_have_key:
+            try:
+                done = await run_as_root(self.root, remove_key_command(self.key.body))
+            except ClusterFailed:
+                return
+            self._may_have_key = done.exit_status != 0
+
+    async def _remove_user(self) -> bool:
+        """Whether it is gone. The status of the deletion does not tell, because it may never have existed."""
+        try:
+            await self.root.send("DELETE", f"/access/users/{self.user}")
+            users = await self.root.get("/access/users")
+        except ClusterFailed:
+            return False
+        return isinstance(users, list) and not any(row.get("userid") == self.user for row in users)

@@ -1,0 +1,69 @@
+"""Logs in as root@pam for an operator who is present, so that a second factor is possible.
+
+After the password, the ticket is `PVE:!tfa!JSON:TIME::SIGNATURE`, and the JSON has the kinds of second
+factors. The response is `KIND:CODE` in place of the password (pve-access-control 9.1).
+"""
+
+import json
+import re
+from urllib.parse import unquote
+
+from provd.cluster.api.member import CertificateChanged, Member, Ticket
+from provd.domain.errors import Invalid
+from provd.domain.text.secrets import Secret
+
+KINDS = {
+    "totp": ("the code of your authenticator app", r"[0-9]{6,8}"),
+    "recovery": ("a recovery key", r"[0-9a-f]{4}(-[0-9a-f]{4}){3}"),
+    "yubico": ("a Yubico OTP", r"[a-z.]{32,64}"),
+}
+"""Those that can be typed. WebAuthn only works on the pages of Proxmox VE itself."""
+
+FIELD = "second_factor"
+
+
+async def log_in(member: Member, password: Secret, second_factor: Secret | None) -> None:
+    """Raises `Invalid` for what the operator has entered, and `ClusterFailed`."""
+    try:
+        ticket = await member.request_ticket(password)
+    except CertificateChanged as exc:
+        raise Invalid(
+            f"{member.name} has the fingerprint {exc.actual}, not {exc.expected}. The password was not sent",
+            "fingerprint",
+        ) from exc
+    if ticket is None:
+        raise Invalid(f"{member.name} rejected the password of root@pam", "password")
+    if ticket.NeedTFA:
+        ticket = await member.request_ticket(respond(ticket, second_factor), challenge=ticket.ticket)
+    if ticket is None:
+        raise Invalid(
+            f"the password is right, but {member.name} rejected the second factor. Try a new code", FIELD
+        )
+    member.use_ticket(ticket)
+
+
+def respond(challenge: Ticket, second_factor: Secret | None) -> Secret:
+    """Raises `Invalid` for a code that cannot be right, because Proxmox VE counts wrong ones."""
+    kinds = _offered(challenge.ticket)
+    if not kinds:
+        raise Invalid(
+            "root@pam has only a second factor that works in the browser, or its codes are locked. Add TOTP "
+            "or recovery keys under Datacenter > Permissions > Two Factor, and try again"
+        )
+    code = "".join(second_factor.reveal().split()).lower() if second_factor else ""
+    for kind in kinds:
+        if re.fullmatch(KINDS[kind][1], code):
+            return Secret(f"{kind}:{code}")
+    wanted = " or ".join(KINDS[kind][0] for kind in kinds)
+    reason = f"root@pam has a second factor. Enter {wanted}"
+    raise Invalid(reason, FIELD, [((FIELD,), reason)])
+
+
+def _offered(ticket: str) -> list[str]:
+    """All kinds, if the ticket has another form than the known one."""
+    found = re.match(r"PVE:!tfa!([^:]*):", ticket)
+    try:
+        challenge = json.loads(unquote(found[1])) if found else None
+    except (ValueError, RecursionError):
+        challenge = None
+    return [kind for kind in KINDS if not isinstance(challenge, dict) or challenge.get(kind)]

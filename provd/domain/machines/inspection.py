@@ -1,0 +1,45 @@
+"""What the live system has found on a machine, without changing it."""
+
+from collections.abc import Sequence
+from datetime import datetime
+
+from attrs import frozen
+
+from provd.domain.disks.recognition import stable_name
+from provd.domain.hosts import CLOCK_TOLERANCE, StaticAddress
+from provd.domain.machines.hardware import Disk
+from provd.domain.machines.identity import Identity
+
+
+@frozen(kw_only=True)
+class Inspection:
+    offered_at: datetime
+    offered_until: datetime
+    """When the machine may boot the live system."""
+    machine: Identity | None = None
+    """With its disks. None: it has not reported yet. Only the first report counts."""
+    boot: str = ""
+    """The start of the live system that has sent the report."""
+    memory_mib: int | None = None
+    lease: StaticAddress | None = None
+    """What it got by DHCP."""
+
+    def is_offered(self, at: datetime) -> bool:
+        """A clock that is behind `offered_at` is wrong."""
+        return self.machine is None and self.offered_at - CLOCK_TOLERANCE <= at < self.offered_until
+
+    @property
+    def disks(self) -> Sequence[Disk]:
+        return self.machine.disks if self.machine is not None else ()
+
+    def key(self, disk: Disk) -> str:
+        """How an operator selects the disk, and how a rebuild finds it again."""
+        return stable_name(disk, self.disks) or disk.device
+
+    def proposal(self, count: int) -> Sequence[Disk]:
+        """The smallest blank disks, or all internal ones if there is no choice. Empty: it is unclear."""
+        internal = [disk for disk in self.disks if not disk.usb]
+        blank = sorted((disk for disk in internal if disk.blank), key=lambda one: (one.rotational, one.size))
+        if len(blank) >= count:
+            return blank[:count]
+        return internal if len(internal) == count else ()

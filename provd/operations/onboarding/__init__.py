@@ -1,0 +1,1 @@
+"""From an empty provd to the first new node: connects a cluster, imports its members, adds a machine."""

@@ -1,0 +1,188 @@
+"""Adds a new machine: inspects it, then installs exactly what an operator has seen."""
+
+from collections.abc import Sequence
+from typing import Annotated
+
+import trio
+from attrs import evolve, frozen
+
+from provd.cluster.access import ClusterAccess
+from provd.config.provisioning import Config
+from provd.config.server_types import ServerTypes
+from provd.domain.activity import Event, NewActivity
+from provd.domain.checks import Result
+from provd.domain.cluster.cluster import parse_cluster_name
+from provd.domain.errors import Conflict, Invalid, NotFound, ProvdError
+from provd.domain.hosts import Host, HostId, Mac, OperationId, StaticAddress, parse_hostname
+from provd.domain.lifecycle import State
+from provd.domain.machines.identity import HostIdentity
+from provd.domain.machines.inspection import Inspection
+from provd.domain.operations import Kind, Operation, Outcome
+from provd.images.installer_access import InstallerAccess
+from provd.installer.plan import make_plan
+from provd.operations.create_cluster import ClusterCreator, ClusterRequest
+from provd.operations.onboarding.server_type import choose_server_type
+from provd.operations.rebuild import RebuildRequest, RebuildStarter
+from provd.operations.registration import HostDefinition, HostRegistry
+from provd.operations.runner import Operations
+from provd.preflight.checks.membership import other_member
+from provd.store import hosts, operations
+from provd.store.cluster import member_machines
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+from provd.store.machines import identities, inspections
+
+WRITE_SECONDS = 20.0
+
+
+@frozen(kw_only=True)
+class InstallRequest:
+    inspection: OperationId
+    """The inspection that has shown the machine and its disks."""
+    hostname: Annotated[str, parse_hostname]
+    disks: tuple[str, ...]
+    """The keys of the disks to erase and install on."""
+    address: StaticAddress | None = None
+    """Default: the installer keeps its DHCP lease."""
+    new_cluster: str | None = None
+    """The name of a cluster that the host creates, if provd has none."""
+
+
+@frozen(kw_only=True, eq=False)
+class MachineAdder:
+    config: Config
+    server_types: ServerTypes
+    access: ClusterAccess
+    fleet: Fleet
+    registry: HostRegistry
+    operations: Operations
+    installer_access: InstallerAccess
+    rebuilds: RebuildStarter
+    creator: ClusterCreator
+
+    async def inspect_discovered(self, mac: Mac, server_type: str | None, by: str) -> Operation:
+        """Register the machine under a free name, and inspect it. Raises `Refused`, and leaves no host."""
+        if all(one.mac != mac for one in self.fleet.store.read(hosts.sightings)):
+            raise NotFound(f"no machine {mac} was discovered: boot it from the network, or register it")
+        if self.fleet.store.read(self.installer_access.find_live_image) is None:
+            raise Conflict(f"no machine can boot the live system yet: {self.installer_access.live_problem}")
+        seen = [one for one in self.fleet.store.read(hosts.sightings) if one.mac == mac]
+        wanted = HostDefinition(mac=mac, server_type=choose_server_type(self.server_types, server_type))
+        host = await self.registry.register(wanted, by)
+        try:
+            return await self.inspect(host.id, by)
+        except ProvdError:
+            with trio.move_on_after(WRITE_SECONDS, shield=True):
+                await self.registry.remove(host.id, by)
+                await self.fleet.store.write(lambda db: hosts.note_sightings(db, seen))
+            raise
+
+    async def inspect(self, host_id: HostId, by: str) -> Operation:
+        """Raises `Conflict` for a machine that may be in use, because a power driver would reset it."""
+        host = self.fleet.host(host_id)
+        lookup = await self.rebuilds.preflight.look_up(host, None)
+        if host.state is State.READY or lookup.node(host.hostname) is not None:
+            raise Conflict(
+                f"{host.hostname} is in use, and an inspection would restart it. `provd host hardware "
+                f"{host.hostname}` shows what provd knows"
+            )
+        other = other_member(host.hostname, lookup)
+        if other is not None and other.result in (Result.BLOCKED, Result.UNKNOWN):
+            raise Conflict(other.message, advice=[other.advice])
+        if isinstance(lookup.survey, str):
+            raise Conflict(f"provd cannot check whether {host.hostname} is a cluster member: {lookup.survey}")
+        return await self.operations.start(host_id, Kind.INSPECTION, by)
+
+    async def install(self, host_id: HostId, request: InstallRequest, by: str) -> Operation:
+        """Confirm the inspected machine, and rebuild the host. Raises `Refused`: then it stays as it was."""
+        if request.new_cluster is not None:
+            try:
+                parse_cluster_name(request.new_cluster)
+            except Invalid as exc:
+                raise Invalid(str(exc), "new_cluster") from exc
+        # A rebuild under the name of a member would remove that member, so the list must be current.
+        lookup = await self.rebuilds.preflight.look_up(self.fleet.host(host_id), None)
+        if lookup.node(request.hostname) is not None:
+            raise Invalid(f"{request.hostname} is a member of the cluster: choose another name", "hostname")
+        host, identity = await self.fleet.change(lambda change: self._prepare(change, host_id, request, by))
+        try:
+            if request.new_cluster is None:
+                return await self.rebuilds.start(host_id, RebuildRequest(), by)
+            return (await self.creator.start(ClusterRequest(name=request.new_cluster, hosts=(host_id,)), by))[
+                0
+            ]
+        except ProvdError:
+            with trio.move_on_after(WRITE_SECONDS, shield=True):
+                await self.fleet.change(lambda change: _restore(change, host, identity))
+            raise
+
+    def _prepare(
+        self, change: Change, host_id: HostId, request: InstallRequest, by: str
+    ) -> tuple[Host, HostIdentity]:
+        """Returns the host and its identity as they were."""
+        db = change.db
+        before, identity = hosts.get(db, host_id), identities.get(db, host_id)
+        inspection = _shown(db, before, request.inspection)
+        assert inspection.machine is not None
+        _check_disks(inspection, request.disks)
+        _check_free(db, before, request)
+        hosts.rename(db, host_id, request.hostname)
+        hosts.set_options(db, host_id, evolve(before.options, address=request.address, disks=request.disks))
+        if (server_type := self.server_types.of(before)) is not None:
+            make_plan(self.config, server_type, hosts.get(db, host_id))
+        identities.put(db, host_id, HostIdentity(known=inspection.machine, confirmed=True))
+        message = (
+            f"{by} confirmed the inspected machine as {request.hostname}: {inspection.machine.described}"
+        )
+        change.note(NewActivity(event=Event.HOST_MACHINE_CONFIRMED, message=message, host_id=host_id))
+        return before, identity
+
+
+def _shown(db: Db, host: Host, operation_id: OperationId) -> Inspection:
+    """Raises `Conflict` unless it is the latest knowledge about the machine."""
+    if (busy := operations.busy(db, host)) is not None:
+        raise Conflict(busy)
+    current = inspections.current(db, host.id)
+    if current is None or current[0].id != operation_id or current[0].outcome is not Outcome.DONE:
+        raise Conflict(
+            f"operation {operation_id} is not the last inspection of {host.hostname}: inspect it again"
+        )
+    return current[1]
+
+
+def _check_disks(inspection: Inspection, keys: Sequence[str]) -> None:
+    known = [inspection.key(disk) for disk in inspection.disks]
+    if not keys:
+        raise Invalid("select the disk to install on", "disks")
+    if unknown := [key for key in keys if key not in known]:
+        raise Invalid(
+            f"the machine has no disk {unknown[0][:80]!r}; it has {', '.join(known) or 'none'}", "disks"
+        )
+
+
+def _check_free(db: Db, host: Host, request: InstallRequest) -> None:
+    """Raises `Invalid` if another machine has the name or the address."""
+    others = [one for one in hosts.everyone(db) if one.id != host.id]
+    members = member_machines.current(db)
+    if request.hostname in {*(one.hostname for one in others), *(one.name.lower() for one in members)}:
+        raise Invalid(f"another machine is called {request.hostname}: choose another name", "hostname")
+    if request.address is None:
+        return
+    ip = request.address.cidr.ip
+    owners = [one.name for one in members if str(ip) in one.addresses]
+    owners += [
+        one.hostname
+        for one in others
+        if ip == (one.options.address.cidr.ip if one.options.address else one.ip)
+    ]
+    if owners:
+        raise Invalid(f"{ip} is the address of {owners[0]}: choose another one", "address.cidr")
+
+
+def _restore(change: Change, host: Host, identity: HostIdentity) -> None:
+    if operations.active_on(change.db, host.id) is None and hosts.some(change.db, [host.id]):
+        hosts.rename(change.db, host.id, host.hostname)
+        hosts.set_options(change.db, host.id, host.options)
+        identities.put(change.db, host.id, identity)
+        message = f"the installation did not start: {host.hostname} keeps its name and options"
+        change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host.id))

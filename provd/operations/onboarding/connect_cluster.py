@@ -1,0 +1,202 @@
+"""Connects provd to an existing cluster with root's password, and disconnects it.
+
+provd stores such a cluster like one that it has created. The password is only used within one request.
+"""
+
+from collections.abc import Sequence
+from typing import Annotated
+
+import trio
+from attrs import field, frozen
+
+from provd.cluster.access import ClusterAccess
+from provd.cluster.api.member import Member
+from provd.cluster.connect.address import read_fingerprint, resolve
+from provd.cluster.connect.grant import Grant, Granted
+from provd.cluster.connect.login import log_in
+from provd.cluster.connect.revoke import Revocation, key_remains, user_remains
+from provd.cluster.connection import ClusterConnection
+from provd.cluster.ssh.member_keys import MemberKeys
+from provd.config import fields
+from provd.config.provisioning import Config
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.errors import ClusterFailed, Conflict, SshFailed, StoreError
+from provd.domain.hosts import IPAddress
+from provd.domain.text.secrets import Secret
+from provd.operations.create_cluster import forget_cluster, require_no_operations
+from provd.store.cluster import members
+from provd.store.cluster.members import RememberedMember
+from provd.store.host_changes import Change, Fleet
+from provd.system.http_client import open_client
+from provd.system.keys import KeyPair
+
+UNDO_SECONDS = 30.0
+WRITE_SECONDS = 10.0
+REVOKE_SECONDS = 45.0
+"""For each member."""
+
+
+@frozen(kw_only=True)
+class ConnectRequest:
+    address: str
+    """The IP address or name of any member."""
+    fingerprint: Annotated[str, fields.fingerprint]
+    """SHA-256 of its certificate. No other machine gets the password."""
+    password: Secret
+    """Of root@pam. provd does not keep it."""
+    second_factor: Secret | None = None
+    """A TOTP code, a recovery key or a Yubico OTP."""
+
+
+@frozen(kw_only=True, eq=False)
+class ClusterConnector:
+    config: Config
+    access: ClusterAccess
+    connection: ClusterConnection
+    member_keys: MemberKeys
+    fleet: Fleet
+    _lock: trio.Lock = field(init=False, factory=trio.Lock)
+
+    async def find(self, address: str) -> tuple[IPAddress, str]:
+        """The IP address of a member, and its fingerprint. Raises `Invalid` and `Conflict`."""
+        self._require_no_cluster()
+        ip = await resolve(address, self.config.proxmox.api_port)
+        return ip, await read_fingerprint(ip, self.config.proxmox.api_port)
+
+    async def connect(self, request: ConnectRequest, by: str) -> None:
+        """Raises `Invalid` and `Conflict` before anything has changed, and `ClusterFailed`."""
+        port = self.config.proxmox.api_port
+        async with self._lock, open_client(fingerprint=request.fingerprint) as client:
+            self._require_no_cluster()
+            self.fleet.store.read(require_no_operations)
+            address = await resolve(request.address, port)
+            root = Member.at(str(address), port, client)
+            await log_in(root, request.password, request.second_factor)
+            name = await _name_of_cluster(root)
+            user = self.access.own_user
+            grant = Grant(
+                root=root, address=address, ssh=self.config.ssh, key=KeyPair.generate(user), user=user
+            )
+            # If provd is killed, this says what it may have left. The next attempt replaces both.
+            await self._note(
+                Event.CLUSTER_CONNECTING,
+                f"{by} connects the cluster {name}: provd adds a user and an SSH key called {user}",
+            )
+            failure: Exception | None = None
+            is_saved = False
+            try:
+                granted = await grant.run()
+                await self.fleet.change(
+                    lambda one: self._save(one, name, request.fingerprint, grant, granted)
+                )
+                is_saved = True
+            except (ClusterFailed, Conflict, StoreError) as exc:
+                failure = exc
+            finally:
+                if not is_saved:
+                    with trio.move_on_after(UNDO_SECONDS, shield=True):
+                        await grant.undo()
+                    cause = str(failure or "the request was interrupted")
+                    left = grant.leftovers or ["Nothing of provd is left in the cluster"]
+                    failure = ClusterFailed(f"provd is not connected: {cause}", evidence=left)
+                    with trio.move_on_after(WRITE_SECONDS, shield=True):
+                        await self._note(Event.CLUSTER_NOT_CONNECTED, str(failure), Level.WARNING)
+            if failure is not None:
+                raise failure
+
+    def _save(self, change: Change, name: str, fingerprint: str, grant: Grant, granted: Granted) -> None:
+        require_no_operations(change.db)
+        node = grant.root.node_name
+        self.access.plan(change.db, name, None, grant.key)
+        self.access.set_created(change.db, grant.address, fingerprint, granted.token)
+        members.forget(change.db, [one.name for one in members.everyone(change.db)])
+        first = RememberedMember(
+            name=node, address=str(grant.address), fingerprint=fingerprint, seen_at=change.at
+        )
+        members.remember(change.db, [first])
+        members.pin_host_keys(change.db, node, granted.host_keys)
+        message = f"connected to the cluster {name} via {node}, with the API token {granted.token.name}"
+        change.note(NewActivity(event=Event.CLUSTER_CONNECTED, message=message))
+
+    async def disconnect(self, by: str, *, force: bool) -> Sequence[str]:
+        """Remove token and key from the cluster, and forget it. Returns what may remain there.
+
+        Raises `Conflict`, and without `force` `ClusterFailed` if provd cannot remove both.
+        """
+        async with self._lock:
+            row, known = self.access.created, self.access.credentials
+            if self.config.proxmox.existing_node is not None:
+                raise Conflict(f"{self.config.source} names this cluster: remove proxmox.existing_node there")
+            if row is None or known.token is None or known.key is None:
+                raise Conflict("provd is not connected to a cluster")
+            self.fleet.store.read(require_no_operations)
+            revocation = Revocation(
+                key=known.key,
+                token=known.token,
+                ssh=self.config.ssh,
+                api_port=self.config.proxmox.api_port,
+                member_keys=self.member_keys,
+            )
+            failures = await self._revoke(revocation)
+            left = [user_remains(revocation.user), key_remains(known.key)] if failures else []
+            if failures and not force:
+                raise ClusterFailed(
+                    f"provd could not remove its access from the cluster: {'; '.join(failures)}",
+                    advice=["Try again when the cluster has quorum, or disconnect anyway"],
+                )
+
+            def write(change: Change) -> None:
+                forget_cluster(change)
+                result = ". ".join(left) or "provd's API token and SSH key were removed and verified"
+                change.note(
+                    NewActivity(
+                        event=Event.CLUSTER_FORGOTTEN,
+                        message=f"{by} disconnected the cluster {row.name}. {result}",
+                        level=Level.WARNING if left else Level.INFO,
+                    )
+                )
+
+            with trio.fail_after(WRITE_SECONDS, shield=True):
+                await self.fleet.change(write, deletes_secrets=True)
+            return left
+
+    async def _revoke(self, revocation: Revocation) -> list[str]:
+        """The error of each member, unless one of them has done it."""
+        failures = []
+        for member in self.connection.remembered():
+            try:
+                with trio.fail_after(REVOKE_SECONDS):
+                    await revocation.run(member)
+            except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
+                failures.append(str(exc) or f"{member.name} did not respond")
+            else:
+                return []
+        return failures or ["provd knows no member"]
+
+    def _require_no_cluster(self) -> None:
+        if (node := self.config.proxmox.existing_node) is not None:
+            raise Conflict(
+                f"{self.config.source} names the cluster at {node}. To connect one here, remove "
+                "proxmox.existing_node and join_fingerprint there, and restart provd"
+            )
+        if (row := self.access.created) is not None and row.exists:
+            raise Conflict(f"provd is connected to the cluster {row.name}. Disconnect it first")
+
+    async def _note(self, event: Event, message: str, level: Level = Level.INFO) -> None:
+        await self.fleet.note(NewActivity(event=event, message=message, level=level))
+
+
+async def _name_of_cluster(root: Member) -> str:
+    """Raises `Conflict` if provd cannot use it."""
+    status = await root.status()
+    if status.name is None:
+        raise Conflict(
+            f"the node {root.node_name} is not in a cluster yet. Create one under Datacenter > Cluster, "
+            "or run `pvecm create NAME` there; its guests keep running. Then connect again"
+        )
+    if not status.quorate:
+        raise Conflict(
+            f"the member {root.node_name} has no quorum, so {status.name} is read-only. Start the other "
+            "members, or enter the address of another one"
+        )
+    return status.name

@@ -1,0 +1,129 @@
+"""Connects and disconnects an existing cluster, and imports its members."""
+
+from collections.abc import Mapping, Sequence
+from typing import Annotated, TypedDict
+
+from attrs import frozen
+from quart import Blueprint, g
+
+from provd.domain.errors import ClusterFailed, Conflict
+from provd.domain.hosts import HostId
+from provd.domain.lifecycle import State
+from provd.operations.onboarding.connect_cluster import ConnectRequest
+from provd.operations.onboarding.server_type import default_server_type
+from provd.store import hosts
+from provd.store.cluster import member_machines
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Created, endpoint
+
+
+@frozen(kw_only=True)
+class AddressRequest:
+    address: str
+    """The IP address or name of any member."""
+
+
+@frozen(kw_only=True)
+class MembersRequest:
+    server_type: str | None = None
+    """For the new hosts. Default: `default`, or the only one."""
+
+
+class FingerprintView(TypedDict):
+    address: str
+    """Its IP address."""
+    fingerprint: str
+    """SHA-256 of the certificate. Nothing has verified it yet."""
+
+
+class ImportedView(TypedDict):
+    name: str
+    host_id: HostId | None
+    """None: it was not imported."""
+    problem: str
+    """Why not."""
+
+
+class ImportView(TypedDict):
+    cluster: str
+    members: Sequence[ImportedView]
+    problem: str
+    """Why provd could not list the members. It tries again by itself."""
+
+
+class DisconnectedView(TypedDict):
+    left: Sequence[str]
+    """What may remain in the cluster, and how to remove it. Empty: token and key are gone."""
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("cluster_connection", __name__, url_prefix="/api/cluster")
+
+    @routes.post("/connection/fingerprint")
+    @endpoint
+    async def read_member_fingerprint(body: AddressRequest) -> FingerprintView:
+        """Read the fingerprint of a member's certificate, so that you can compare it before you connect."""
+        address, fingerprint = await parts.cluster_connector.find(body.address)
+        return {"address": str(address), "fingerprint": fingerprint}
+
+    @routes.post("/connection")
+    @endpoint
+    async def connect_cluster(body: ConnectRequest) -> Created[ImportView]:
+        """Give provd its own API token and SSH key in an existing cluster, and import the members."""
+        await parts.cluster_connector.connect(body, g.actor)
+        skipped: Mapping[str, str] = {}
+        problem = ""
+        try:
+            skipped = await parts.member_importer.run(None, g.actor)
+        except (ClusterFailed, Conflict) as exc:
+            problem = str(exc)
+        await parts.cluster_monitor.look(check_ssh=True)
+        return Created(import_view(parts, skipped, problem))
+
+    @routes.delete("/connection")
+    @endpoint
+    async def disconnect_cluster(
+        *, force: Annotated[bool, "Also if provd cannot remove its token and key."] = False
+    ) -> DisconnectedView:
+        """Remove provd's API token and SSH key from the cluster, and forget it. Its members keep running."""
+        left = await parts.cluster_connector.disconnect(g.actor, force=force)
+        parts.cluster_monitor.last = None
+        return {"left": left}
+
+    @routes.post("/import")
+    @endpoint
+    async def import_members(body: MembersRequest) -> ImportView:
+        """Make the members of the cluster ready hosts. Nothing is changed on them."""
+        return import_view(parts, await parts.member_importer.run(body.server_type, g.actor))
+
+    return routes
+
+
+def import_view(parts: Parts, skipped: Mapping[str, str], problem: str = "") -> ImportView:
+    known = {
+        one.hostname: one.id for one in parts.store.read(hosts.everyone) if one.state is not State.REGISTERED
+    }
+    members = sorted(parts.store.read(member_machines.current), key=lambda one: one.name)
+    created = parts.cluster_access.created
+    return {
+        "cluster": next((one.cluster for one in members), created.name if created else ""),
+        "members": [
+            {"name": one.name, "host_id": known.get(one.name.lower()), "problem": skipped.get(one.name, "")}
+            for one in members
+        ],
+        "problem": problem,
+    }
+
+
+def connection_context(parts: Parts) -> Mapping[str, object]:
+    """For the templates `cluster/connect.html`, `import.html` and `disconnect.html`."""
+    members = (
+        import_view(parts, parts.member_importer.skipped)["members"] if parts.cluster_access.exists else ()
+    )
+    return {
+        "missing_members": [one for one in members if one["host_id"] is None],
+        "server_types": list(parts.server_types.current.values()),
+        "default_server_type": default_server_type(parts.server_types),
+        "file_node": parts.config.proxmox.existing_node,
+        "config_file": parts.config.source,
+    }

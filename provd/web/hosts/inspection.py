@@ -1,0 +1,141 @@
+"""Inspects a new machine and installs it: the API, and the page *Add to cluster*."""
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from attrs import frozen
+from quart import Blueprint, Response, g
+
+from provd.domain.errors import NotFound
+from provd.domain.hosts import Host, HostId, Mac, OperationId, StaticAddress
+from provd.domain.machines.inspection import Inspection
+from provd.domain.operations import Operation, Outcome
+from provd.installer.plan import plan_or_reason
+from provd.operations.onboarding.add_machine import InstallRequest
+from provd.store import activity
+from provd.store.machines import inspections
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, operation_view
+from provd.web.operations.system_disks import InspectedDiskView, inspected_disk_view
+from provd.web.rendering import Pages
+
+
+@frozen(kw_only=True)
+class DiscoveredRequest:
+    server_type: str | None = None
+    """Default: `default`, or the only one."""
+
+
+class AddressView(TypedDict):
+    cidr: str
+    gateway: str
+    dns: str
+
+
+class InspectionView(TypedDict):
+    """What the machine has reported, and what provd proposes for its installation."""
+
+    operation_id: OperationId
+    outcome: Outcome | None
+    """None: provd waits for the machine."""
+    hostname: str
+    machine: str
+    """Model, serial number and UUID."""
+    memory_mib: int | None
+    address: AddressView | None
+    """The host's own, else its DHCP lease."""
+    count: int
+    """How many disks the system needs."""
+    disks: Sequence[InspectedDiskView]
+    """`selected` is only a proposal."""
+
+
+def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    routes = Blueprint("inspection", __name__)
+
+    def accepted(operation: Operation) -> Accepted[OperationView]:
+        return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+
+    @routes.post("/api/sightings/<mac>/inspect")
+    @endpoint
+    async def inspect_discovered_machine(mac: Mac, body: DiscoveredRequest) -> Accepted[OperationView]:
+        """Register a discovered machine under a free name, and inspect it."""
+        return accepted(await parts.machine_adder.inspect_discovered(mac, body.server_type, g.actor))
+
+    @routes.post("/api/hosts/<id:host_id>/inspect")
+    @endpoint
+    async def inspect_host(host_id: HostId) -> Accepted[OperationView]:
+        """Let the machine boot the live system, which reports its hardware and disks. Nothing is erased."""
+        return accepted(await parts.machine_adder.inspect(host_id, g.actor))
+
+    @routes.get("/api/hosts/<id:host_id>/inspection")
+    @endpoint
+    async def show_inspection(host_id: HostId) -> InspectionView:
+        """Show what the inspection has found, if it is the last operation of the host."""
+        host = parts.fleet.host(host_id)
+        if (current := parts.store.read(lambda db: inspections.current(db, host_id))) is None:
+            raise NotFound(
+                f"{host.hostname} has no current inspection: run `provd host inspect {host.hostname}`"
+            )
+        return inspection_view(parts, host, *current)
+
+    @routes.post("/api/hosts/<id:host_id>/install")
+    @endpoint
+    async def install_host(host_id: HostId, body: InstallRequest) -> Accepted[OperationView]:
+        """Confirm the inspected machine, erase the selected disks, and install it."""
+        return accepted(await parts.machine_adder.install(host_id, body, g.actor))
+
+    @routes.get("/hosts/<id:host_id>/add")
+    async def show_page(host_id: HostId) -> Response:
+        page = pages.open("hosts/add.html")
+        try:
+            host = parts.fleet.host(host_id)
+        except NotFound as exc:
+            return await pages.missing(exc)
+        current = parts.store.read(lambda db: inspections.current(db, host_id))
+        created = parts.cluster_access.created
+        return page.draw(
+            host=host,
+            operation=current[0] if current else None,
+            inspection=inspection_view(parts, host, *current) if current else None,
+            troubles=parts.store.read(lambda db: activity.troubles(db, current[0].id, 3)) if current else (),
+            has_booted=bool(current and _has_booted(parts, host, current[0])),
+            has_power=bool(parts.power.drivers(host)),
+            joins=parts.cluster_access.joins(host),
+            can_create=not parts.cluster_access.exists
+            and created is None
+            and not parts.server_types.is_standalone(host),
+        )
+
+    return routes
+
+
+def _has_booted(parts: Parts, host: Host, operation: Operation) -> bool:
+    last = parts.trail.last_of(host.mac)
+    return last is not None and last.at > operation.started_at
+
+
+def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: Inspection) -> InspectionView:
+    plan = plan_or_reason(parts.config, parts.server_types.of(host), host)
+    count = 1 if isinstance(plan, str) else len(plan.disks)
+    proposed = inspection.proposal(count)
+    return {
+        "operation_id": operation.id,
+        "outcome": operation.outcome,
+        "hostname": host.hostname,
+        "machine": inspection.machine.described if inspection.machine is not None else "",
+        "memory_mib": inspection.memory_mib,
+        "address": _address_view(host.options.address or inspection.lease),
+        "count": count,
+        "disks": [
+            inspected_disk_view(disk, inspection.key(disk), selected=disk in proposed)
+            for disk in inspection.disks
+        ],
+    }
+
+
+def _address_view(address: StaticAddress | None) -> AddressView | None:
+    if address is None:
+        return None
+    return {"cidr": str(address.cidr), "gateway": str(address.gateway), "dns": str(address.dns)}

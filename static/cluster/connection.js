@@ -1,0 +1,56 @@
+// Connects an existing cluster: the first form reads the fingerprint, and only the second one sends the password.
+
+import { call, post } from "../common/api.js";
+import { say } from "../common/attempt.js";
+import { openDialog, wireForm } from "../common/forms.js";
+import { refresh } from "../events/refresh.js";
+import { byId, setText } from "../common/view.js";
+
+const PATH = "/api/cluster/connection";
+let member = null;
+
+wireForm("find-form", async ({ address }) => {
+  member = await post(`${PATH}/fingerprint`, { address });
+  setText(byId("connect-member"), member.address);
+  setText(byId("connect-fingerprint"), member.fingerprint);
+  byId("connect-second").hidden = true;
+  openDialog(byId("connect-dialog"));
+});
+
+wireForm("connect-form", async ({ password, second_factor: code }) => {
+  try {
+    await post(PATH, { ...member, password, second_factor: code || undefined });
+  } catch (problem) {
+    if (problem.field === "second_factor") {
+      byId("connect-second").hidden = false;
+      // The password was right, so it need not be typed again after the form has cleared it.
+      setTimeout(() => { byId("connect-password").value = password; });
+    }
+    throw problem;
+  }
+  location.assign("/");
+});
+
+// The cluster exists before its members are imported. The dialog stays until then.
+byId("main").addEventListener("refreshing", ({ detail: next }) => {
+  if (byId("connect-form")?.getAttribute("aria-busy") !== "true") return;
+  next.replaceChildren(...byId("main").cloneNode(true).childNodes);
+});
+
+wireForm("import-form", async ({ server_type }) => {
+  await post("/api/cluster/import", { server_type });
+  await refresh();
+});
+
+wireForm("disconnect-form", async ({ force }) => {
+  let left;
+  try {
+    ({ left } = await call("DELETE", `${PATH}?force=${Boolean(force)}`));
+  } catch (problem) {
+    if (problem.status === 502) byId("disconnect-anyway").hidden = false;
+    throw problem;
+  }
+  byId("disconnect-dialog")?.close();
+  await refresh();
+  say(`Disconnected. ${left.join(". ") || "The cluster no longer accepts provd's token and key"}.`, left.length > 0);
+});

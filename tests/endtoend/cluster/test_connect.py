@@ -1,0 +1,171 @@
+"""From a provd without a cluster to a new member."""
+
+import json
+
+import pytest
+
+from deploy.lab.homelab import CLUSTER_IP
+from deploy.lab.machine.data_disks import Kind, write_data
+from deploy.lab.machine.hardware import Disk
+from deploy.lab.machine.machine import Phase
+from endtoend.command import provd
+
+CONNECTION = "/api/cluster/connection"
+
+
+@pytest.fixture
+async def unconnected(world):
+    """Its configuration has neither a cluster nor server types."""
+
+    def forget(document):
+        del document["proxmox"]["existing_node"], document["proxmox"]["join_fingerprint"]
+        del document["credentials"]["cluster_password_file"]
+
+    world.configure(forget)
+    (world.lab.directory / "server-types.yaml").unlink()
+    await world.start()
+    return world
+
+
+async def connect(world, expect=201, **more):
+    body = {
+        "address": CLUSTER_IP,
+        "fingerprint": world.cluster.fingerprint("pve1"),
+        "password": world.password,
+    }
+    return await world.call("POST", CONNECTION, body | more, expect=expect)
+
+
+def access_in(world):
+    state = world.cluster.read()
+    return sorted(state.users), sorted(state.tokens), world.cluster.authorized_keys()
+
+
+async def hosts_of(world):
+    return {host["hostname"]: host for host in (await world.call("GET", "/api/hosts"))["hosts"]}
+
+
+async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(unconnected, tmp_path):
+    world, config = unconnected, unconnected.lab.configuration
+    member, late = world.member_machine(2), world.member_machine(3)
+    (member.root / "etc/hosts").write_text(f"{member.ip} pve2.lab.example pve2\n")
+    world.cluster.repair_configuration("pve2")
+    await world.power_on_member(member)
+    with world.cluster.edit() as state:
+        state.tfa, state.users["provd@pve"] = "totp", {}
+    before = access_in(world)
+
+    assert (await connect(world, 422, fingerprint="AB" * 32))["field"] == "fingerprint"
+    assert (await connect(world, 422, password="wrong"))["field"] == "password"
+    assert (await connect(world, 422))["field"] == "second_factor"
+    assert (await connect(world, 422, second_factor="654321"))["field"] == "second_factor"
+    assert access_in(world) == before
+
+    (tmp_path / "password").write_text(f"{world.password}\n")
+    command = (
+        "cluster",
+        "connect",
+        f"https://{CLUSTER_IP}/#v1",
+        "--password-file",
+        str(tmp_path / "password"),
+    )
+    asked = await provd(*command, config=config)
+    fingerprint = world.cluster.fingerprint("pve1")
+    assert (asked.status, fingerprint in asked.err, access_in(world)) == (2, True, before)
+    done = await provd(
+        *command, "--fingerprint", fingerprint, "--second-factor", "123 456", "-o", "json", config=config
+    )
+    assert done.status == 0, done
+    assert {one["name"]: one["problem"] for one in json.loads(done.out)["members"]}["pve3"] == "it is offline"
+    await connect(world, 409)
+    for file in (world.log, *world.database.parent.glob("provd.db*")):
+        assert world.password.encode() not in file.read_bytes()
+
+    pve2 = (await hosts_of(world))["pve2"]
+    assert (pve2["state"], pve2["mac"], pve2["ip"]) == ("ready", member.mac, member.ip)
+    [hardware] = (await world.call("GET", f"/api/hosts/{pve2['id']}/hardware"))["hardware"]
+    assert [disk["serial"] for disk in hardware["disks"]] == [disk.serial for disk in member.hardware.disks]
+    assert hardware["memory_mib"]
+    assert world.rows("SELECT count(*) FROM settings WHERE key = 'install.domain'") == [(1,)]
+    await world.call("POST", f"/api/hosts/{pve2['id']}/inspect", expect=409)
+
+    # A member that appears later is imported by itself, and one whose host was removed is not.
+    await world.call("DELETE", f"/api/hosts/{pve2['id']}?cluster=keep", expect=204)
+    await world.power_on_member(late)
+    await world.restart_killed()
+    found = await world.when(lambda: hosts_of(world), lambda now: "pve3" in now)
+    assert (found["pve3"]["state"], "pve2" in found) == ("ready", False)
+    assert (await provd("cluster", "import", config=config)).status == 0
+    assert "pve2" in await hosts_of(world)
+
+    ended = await provd("cluster", "disconnect", "--yes", config=config)
+    assert (ended.status, access_in(world)) == (0, before), ended
+    assert (await world.call("POST", f"/api/hosts/{found['pve3']['id']}/rebuild?dry_run=true"))[
+        "verdict"
+    ] == "blocked"
+
+
+async def test_a_failed_connection_is_undone_and_an_unreachable_cluster_keeps_provd_connected(unconnected):
+    world = unconnected
+    before = access_in(world)
+    pveum = world.members["pve1"].root / "usr/local/bin/pveum"
+    working = pveum.read_text()
+    first, rest = working.split("\n", 1)
+    pveum.write_text(f'{first}\n[ "$2" != token ] || {{ echo "got lock timeout" >&2; exit 255; }}\n{rest}')
+    failed = await connect(world, 502)
+    assert "got lock timeout. Nothing of provd is left" in failed["detail"]
+    assert access_in(world) == before
+
+    pveum.write_text(working)
+    await connect(world)
+    [user] = world.cluster.read().users
+    await world.member_down("pve1")
+    await world.call("DELETE", CONNECTION, expect=502)
+    assert f"pveum user delete {user}" in (await world.call("DELETE", f"{CONNECTION}?force=true"))["left"][0]
+
+    # The next connection replaces what was left.
+    await world.member_up("pve1")
+    await connect(world)
+    assert await world.call("DELETE", CONNECTION) == {"left": []}
+    assert access_in(world) == before
+
+
+async def test_only_the_inspected_machine_and_the_selected_disk_are_erased(unconnected):
+    world, config = unconnected, unconnected.lab.configuration
+    await connect(world)
+    disks = tuple(Disk(name=f"nvme{n}n1", size=1 << 40, serial=f"S6B0NX{n}", model="Lab SSD") for n in (0, 1))
+    machine = world.machine(disks=disks)
+    write_data(machine, "nvme0n1", Kind.ZFS, "tank")
+    await world.call("POST", f"/api/sightings/{machine.mac}/inspect", expect=404)
+    assert (await world.request_script(machine.mac)).status_code == 404
+    await world.when(lambda: world.call("GET", "/api/sightings"), lambda now: now["sightings"])
+
+    inspection = await world.call("POST", f"/api/sightings/{machine.mac}/inspect", expect=202)
+    await world.restart_killed()
+    world.power_on(machine)
+    assert (await world.until_over(inspection))["outcome"] == "done"
+    path = f"/api/hosts/{inspection['host_id']}"
+    found = await world.call("GET", f"{path}/inspection")
+    assert [(one["key"], one["contents"], one["selected"]) for one in found["disks"]] == [
+        ("S6B0NX0", ["ZFS pool tank"], False),
+        ("S6B0NX1", [], True),
+    ]
+    assert found["address"]["cidr"] == f"{machine.ip}/24"
+
+    request = {"inspection": inspection["id"], "hostname": "new", "disks": ["S6B0NX1"]}
+    taken = {"cidr": f"{CLUSTER_IP}/24", "gateway": "127.77.0.254", "dns": "127.77.0.254"}
+    for wrong in ({"hostname": "PVE1"}, {"disks": ["/dev/sda"]}, {"disks": []}, {"address": taken}):
+        await world.call("POST", f"{path}/install", request | wrong, expect=422)
+    for wrong in ({"inspection": 99}, {"new_cluster": "second"}):
+        await world.call("POST", f"{path}/install", request | wrong, expect=409)
+    assert (await world.call("GET", path))["hostname"] == found["hostname"]
+    assert machine.phase is Phase.LIVE_SYSTEM
+
+    # It restarts by itself, and joins without another confirmation.
+    done = await provd(
+        "host", "install", found["hostname"], "--name", "new", "--yes", "--wait", config=config
+    )
+    assert done.status == 0, done
+    assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
+    assert world.member_states() == {"pve1": True, "new": True}
+    await world.call("POST", f"{path}/install", request | {"hostname": "again"}, expect=409)
