@@ -155,6 +155,10 @@ class Event(StrEnum):
     SETTINGS_NOT_SAVED = "settings.not_saved"
     SETTINGS_MISSING = "settings.missing"
     """What the new system does not have of the old one."""
+    SNAPSHOT_SAVED = "snapshot.saved"
+    """A regular snapshot of a member differs from the one before."""
+    SNAPSHOT_FAILS = "snapshot.fails"
+    """Several attempts in a row have failed."""
     KEY_REMOVED = "key.removed"
     """provd's temporary SSH key is no longer on the host."""
     KEY_REMAINS = "key.remains"
@@ -192,6 +196,13 @@ class Event(StrEnum):
     """Replication to it was suspended, runs, or is complete again."""
     CLUSTER_UNDO = "cluster.undo"
     """Leftovers of a failed or cancelled operation."""
+
+    # A dead member is replaced
+    CLUSTER_KEY_RENEWED = "cluster.key_renewed"
+    CLUSTER_KEY_MISSED = "cluster.key_missed"
+    """An offline member does not have the new corosync key."""
+    GUEST_RESTORED = "guest.restored"
+    GUEST_WITHOUT_DISKS = "guest.without_disks"
 
     # The cluster as a whole
     CLUSTER_CHANGED = "cluster.changed"

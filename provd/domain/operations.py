@@ -8,6 +8,7 @@ from attrs import evolve, frozen
 
 from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Node
+from provd.domain.cluster.replacement import Replacement
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
 from provd.domain.hosts import HostId, OperationId, StaticAddress
@@ -28,6 +29,8 @@ class Kind(StrEnum):
     """Applies the profile of a running member again."""
     WIPE = "wipe"
     """Erases disks."""
+    REPLACE = "replace"
+    """Rebuilds a dead member from its snapshot, on a new disk or another machine."""
     INSPECTION = "inspection"
     """Reads the hardware and disks of a machine with the live system."""
     REPAIR = "repair"
@@ -63,6 +66,14 @@ _REBUILD = Traits(
 TRAITS: Mapping[Kind, Traits] = {
     Kind.REBUILD: _REBUILD,
     Kind.REJOIN: evolve(_REBUILD, states=REBUILD_STATES[REBUILD_STATES.index(State.FIRST_BOOT) :]),
+    Kind.REPLACE: evolve(
+        _REBUILD,
+        done="{host} was replaced",
+        running="Nothing was changed yet. provd makes sure that the old system is off.",
+        stopped="Nothing was changed.",
+        again="replace",
+        again_label="Replace again",
+    ),
     Kind.DECOMMISSION: Traits(
         done="{host} was removed",
         running="The host leaves the cluster, then provd forgets it.",
@@ -99,6 +110,9 @@ TRAITS: Mapping[Kind, Traits] = {
         again_label="Repair again",
     ),
 }
+
+BUILDS = frozenset(kind for kind, traits in TRAITS.items() if State.JOINING in traits.states)
+"""The kinds that set up a new system."""
 
 
 class Guests(StrEnum):
@@ -140,6 +154,7 @@ class OperationOptions:
     machine: Identity | None = None
     """Of that member, if it has the MAC address of the host."""
     safeguards: Safeguards = Safeguards()
+    replacement: Replacement | None = None
     qdevice: bool = False
     """The cluster has one."""
     replication: bool = False

@@ -13,7 +13,7 @@ from provd.domain.activity import Activity
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import Fact
 from provd.domain.machines.machine_contacts import Hop
-from provd.domain.operations import Kind, Operation
+from provd.domain.operations import BUILDS, Kind, Operation
 from provd.progress.boot_trail import Station
 from provd.store import activity, operations
 from provd.store.database import Db
@@ -77,12 +77,8 @@ def passed(lines: Iterable[Activity]) -> dict[Stop, Station]:
 
 def last_attempt(db: Db, host_id: HostId) -> Attempt | None:
     """None: the host was never rebuilt."""
-    builds = [
-        one
-        for one in operations.latest(db, RECENT, host_id=host_id)
-        if one.kind in (Kind.REBUILD, Kind.REJOIN)
-    ]
-    first = next((one for one in builds if one.kind is Kind.REBUILD), None)
+    builds = [one for one in operations.latest(db, RECENT, host_id=host_id) if one.kind in BUILDS]
+    first = next((one for one in builds if one.kind is not Kind.REJOIN), None)
     if first is None:
         return None
     own = [one for one in reversed(builds) if one.id >= first.id]

@@ -16,6 +16,7 @@ STATES: dict[str, str] = {
 KINDS: dict[str, str] = {
     Kind.REJOIN: "join",
     Kind.DECOMMISSION: "removal",
+    Kind.REPLACE: "replacement",
     Kind.PROFILE: "profile update",
     Kind.WIPE: "disk erasure",
 }

@@ -137,6 +137,18 @@ class Machine:
         if self.phase is not phase:
             await self._entered.setdefault(phase, trio.Event()).wait()
 
+    def replace_disk(self, slot: str, *, serial: str) -> None:
+        """Put a blank disk of the same model into a machine that is off."""
+        assert self.hardware is not None
+        [old] = (disk for disk in self.hardware.disks if disk.slot == slot)
+        if self._holds_system(old):
+            self._remove_system()
+        shutil.rmtree(self.directory / "disks" / slot, ignore_errors=True)
+        disks = (
+            evolve(disk, serial=serial, wwn=None) if disk is old else disk for disk in self.hardware.disks
+        )
+        self.hardware = evolve(self.hardware, disks=tuple(disks))
+
     # --- the power switch ------------------------------------------------------------------------
 
     def power_off(self) -> None:

@@ -17,7 +17,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import ClusterFailed
 from provd.domain.installation.restore import Restore
-from provd.domain.operations import Kind
+from provd.domain.operations import BUILDS
 from provd.system.ssh import Session
 
 POLL_SECONDS = 1.0
@@ -123,7 +123,7 @@ async def _clean_up(context: OperationContext, admin: ClusterAdmin) -> None:
     if admin.key is None:
         return
     # The cluster's firewall applies within seconds of the join, and the node's own rules may let provd in.
-    snapshot = context.snapshot if context.operation.kind in (Kind.REBUILD, Kind.REJOIN) else None
+    snapshot = context.snapshot if context.operation.kind in BUILDS else None
     keep = snapshot is not None and snapshot.facts.restore is not Restore.CLEAN
     cleaned = await admin.clean_up(context.node, str(context.operation.id), keep_settings=keep)
     kept = ", except its own settings" if keep else ""

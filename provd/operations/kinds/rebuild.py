@@ -82,6 +82,20 @@ AFTER_JOIN = (
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
 ) -> None:
+    prepare_installation(services, change, host, operation, options)
+    if options.member is None:
+        boot.offer_installer(services, change, host, operation)
+    else:
+        departures.put(change.db, operation.id, Departure.of(options.member, options))
+        safeguards.put(change.db, operation.id, options.safeguards)
+        snapshot.begin_snapshot(change, host, operation, options)
+    snapshot.choose_restore(change, host, options.restore)
+
+
+def prepare_installation(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    """Save what the installer needs, without offering it yet. Raises `Conflict`."""
     if advance(host.state, Fact.REBUILD_STARTED) is not State.PXE_READY:
         raise Conflict(f"{host.hostname} is {host.state} and cannot be rebuilt now")
     if host.protected:
@@ -95,13 +109,6 @@ def _start(
         disk_selections.put(change.db, operation.id, options.system_disks)
     if not services.config.proxmox.installer_url:
         _choose_image(change, host, operation, services.profiles.server_types.product_of(host))
-    if options.member is None:
-        boot.offer_installer(services, change, host, operation)
-    else:
-        departures.put(change.db, operation.id, Departure.of(options.member, options))
-        safeguards.put(change.db, operation.id, options.safeguards)
-        snapshot.begin_snapshot(change, host, operation, options)
-    snapshot.choose_restore(change, host, options.restore)
     if options.kept_address is not None and host.options.address is None:
         _keep_address(change, host, operation, options.kept_address)
     if options.overridden:

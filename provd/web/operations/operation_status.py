@@ -6,7 +6,7 @@ from typing import Any, TypedDict
 from provd.domain.activity import Activity
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
-from provd.domain.operations import TRAITS, Operation, Outcome
+from provd.domain.operations import BUILDS, TRAITS, Operation, Outcome
 from provd.profile.restore import compare
 from provd.progress.failures import explain
 from provd.progress.timeline import MILESTONES
@@ -128,4 +128,4 @@ def _retry(operation: Operation, host: Host | None) -> str | None:
         return None
     again = TRAITS[operation.kind].again
     can_rejoin = host.retry_until is not None and host.retry_until > now()
-    return "rejoin" if can_rejoin and host.state is State.FAILED and again == "rebuild" else again
+    return "rejoin" if can_rejoin and host.state is State.FAILED and operation.kind in BUILDS else again
