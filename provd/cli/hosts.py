@@ -5,6 +5,7 @@ import sys
 import click
 
 from provd.cli.client import Client, Json
+from provd.cli.edit_host import edit
 from provd.cli.errors import Blocked, Failed, WrongUse
 from provd.cli.forecast import print_forecast, restore_option, untested_option
 from provd.cli.operations import cancel_operation, finish
@@ -36,6 +37,9 @@ def host() -> None:
 
     HOST is a name, MAC address or id.
     """
+
+
+host.add_command(edit)
 
 
 @host.command("list")
@@ -76,6 +80,8 @@ def show(client: Client, host: str, output: str) -> None:
     if output == "json":
         print_json(found)
         return
+    system = running_system(client, found)
+    guests = system.get("guests")
     print_fields(
         {
             "name": found["hostname"],
@@ -85,7 +91,12 @@ def show(client: Client, host: str, output: str) -> None:
             "attention": found["attention"],
             "type": found["server_type"],
             "mac": found["mac"],
-            "address": found["ip"],
+            "address": system.get("address") or found["ip"],
+            "static address": (found["options"].get("address") or {}).get("cidr"),
+            "cluster": {True: "online", False: "offline", None: ""}[system.get("online")],
+            "release": system.get("release"),
+            "guests": "none" if guests == [] else ", ".join(map(described_guest, guests or ())),
+            "web interface": system.get("url"),
             "memory": f"{found['memory_mib']} MiB" if found["memory_mib"] else "",
             "protected": found["protected"],
             "retry possible until": minute(found["retry_until"]) if found["retry_until"] else "",
@@ -98,6 +109,18 @@ def show(client: Client, host: str, output: str) -> None:
             for one in found["builds"]
         ]
         print_table(("operation", "kind", "outcome", "started"), rows, none="")
+
+
+def running_system(client: Client, found: Json) -> Json:
+    """Empty if provd knows none, or is too old to tell."""
+    try:
+        return client.get(f"/api/hosts/{found['id']}/system")["system"] or {}
+    except Failed:
+        return {}
+
+
+def described_guest(guest: Json) -> str:
+    return f"{guest['vmid']} {guest['name']} ({guest['status']})"
 
 
 @host.command()

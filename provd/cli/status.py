@@ -2,7 +2,7 @@
 
 import click
 
-from provd.cli.client import Client
+from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked
 from provd.cli.output import output_option, print_checks, print_fields, print_json, print_table
 from provd.domain.text.wording import duration
@@ -26,6 +26,7 @@ def status(client: Client, output: str) -> None:
                 "provd": f"{found['version']} at {client.place}",
                 "running for": duration(found["uptime_seconds"]),
                 "hosts": hosts or "none yet: provd host add",
+                "renewal": described(renewal) if (renewal := found.get("renewal")) else "",
             }
         )
         if found["operations"]:
@@ -40,3 +41,9 @@ def status(client: Client, output: str) -> None:
             print_checks(found["problems"])
     if found["result"] == "blocked":
         raise click.exceptions.Exit(Blocked.exit_code)
+
+
+def described(renewal: Json) -> str:
+    """Like `rebuild: pve1 done, pve2 running, pve3 waiting`."""
+    members = ", ".join(f"{one['hostname']} {one['state']}" for one in renewal["hosts"])
+    return f"{renewal['kind']}: {members}" + (f". Paused: {renewal['paused']}" if renewal["paused"] else "")

@@ -60,12 +60,17 @@ class DecommissionStarter:
         return any(one.name.lower() == host.hostname.lower() for one in self._connection.remembered())
 
     async def start(self, host_id: HostId, password: Secret | None, by: str, *, wipe: bool) -> Operation:
-        """`wipe`: erase all disks before the host is removed.
+        """`wipe`: erase all disks before the host is removed. Raises like `check`, and if it is busy."""
+        options, _ = await self.check(self._fleet.host(host_id), password, wipe=wipe)
+        operation = await self._operations.start(host_id, Kind.DECOMMISSION, by, options)
+        if password is not None:
+            self._passwords.give(operation.id, password)
+        return operation
 
-        Raises `ClusterFailed` if the cluster cannot be asked, and `Conflict` if the host is busy, or if provd
-        cannot move its guests.
-        """
-        host = self._fleet.host(host_id)
+    async def check(
+        self, host: Host, password: Secret | None, *, wipe: bool
+    ) -> tuple[OperationOptions, Survey | None]:
+        """Raises `ClusterFailed` if the cluster cannot be asked, and `Conflict` if the host cannot leave."""
         lookup = await self._preflight.look_up(host, password)
         survey, member = lookup.survey, lookup.node(host.hostname)
         if isinstance(survey, str):
@@ -82,10 +87,7 @@ class DecommissionStarter:
             and self._must_move_guests(host, member, survey, wipe=wipe)
         ):
             options = evolve(options, drain=True, guests=Guests.MOVE)
-        operation = await self._operations.start(host_id, Kind.DECOMMISSION, by, options)
-        if password is not None:
-            self._passwords.give(operation.id, password)
-        return operation
+        return options, survey
 
     def _must_move_guests(self, host: Host, member: Node, survey: Survey, *, wipe: bool) -> bool:
         """Raises `Conflict` if they cannot move, or if Ceph needs the member."""

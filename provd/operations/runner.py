@@ -35,6 +35,7 @@ from provd.domain.errors import Conflict, ProvdError, Reason, StoreUnavailable, 
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.lifecycle import ALL_STATES, SETTLED, Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, OperationOptions, Outcome
+from provd.domain.text.wording import ending
 from provd.store import hosts, operations, steps
 from provd.store.host_changes import Change, Fleet
 from provd.store.retry import until_available
@@ -309,11 +310,11 @@ class Operations:
                 if host.state not in SETTLED:
                     change.fact(host_id, Fact.BROKEN_OFF, "failed: the host boots from its local disk")
             operations.close(change.db, operation.id, outcome, reason, change.at)
+            how = ending(outcome, str(reason) if reason.cause else "")
             change.note(
                 NewActivity(
                     event=Event(f"operation.{outcome}"),
-                    message=f"{operation.kind} of {operation.hostname} {outcome}"
-                    + (f": {reason}" if reason.cause else ""),
+                    message=f"{operation.kind} of {operation.hostname} {how}",
                     level=_LEVELS[outcome],
                     host_id=host_id,
                     operation_id=operation.id,

@@ -56,7 +56,7 @@ class Session:
 
     @property
     def name(self) -> str:
-        return self.user.name or f"browser session {self.id}"
+        return self.user.name or f"{self.user.role} (browser {self.id})"
 
 
 # --- tokens ---

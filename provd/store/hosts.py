@@ -122,6 +122,11 @@ def rename(db: Db, host_id: HostId, hostname: str) -> None:
     db.execute("UPDATE hosts SET hostname = ? WHERE id = ?", (hostname, host_id))
 
 
+def set_mac(db: Db, host_id: HostId, mac: Mac) -> None:
+    db.execute("UPDATE hosts SET mac = ? WHERE id = ?", (str(mac), host_id))
+    db.execute("DELETE FROM sightings WHERE mac = ?", (str(mac),))
+
+
 def set_server_type(db: Db, host_id: HostId, server_type: str) -> None:
     db.execute("UPDATE hosts SET server_type = ? WHERE id = ?", (server_type, host_id))
 

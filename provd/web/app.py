@@ -21,9 +21,12 @@ from provd.web.hosts import (
     boot_once,
     boot_trail,
     declared_hosts,
+    edit,
     host,
     inspection,
     power,
+    removal,
+    running_system,
 )
 from provd.web.hosts import api as hosts_api
 from provd.web.http import assets, compression, errors, idempotency, request_security
@@ -107,6 +110,8 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(renewal.blueprint(parts))
     app.register_blueprint(security.blueprint(parts.config, pages))
     for page in (answer_preview, declared_hosts, leftovers, readiness, status, system_disks, wipe):
+        app.register_blueprint(page.blueprint(parts))
+    for page in (edit, removal, running_system):
         app.register_blueprint(page.blueprint(parts))
     for page in (all_hosts, host, operation):
         app.register_blueprint(page.blueprint(parts, pages))

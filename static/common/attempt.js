@@ -1,11 +1,11 @@
 // Requests of single buttons. Their problems are shown in the page's message line.
 
 import { Problem } from "./api.js";
-import { byId, setText } from "./view.js";
+import { byId, prose } from "./view.js";
 
 export function say(words, isProblem = false) {
   byId("told").toggleAttribute("data-problem", isProblem);
-  setText(byId("told"), words);
+  byId("told").replaceChildren(...prose(words));
 }
 
 export async function attempt(request) {

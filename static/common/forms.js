@@ -1,7 +1,7 @@
 // Dialogs and forms: they use the API, and show its errors beside their buttons.
 
 import { Problem } from "./api.js";
-import { byId, part, setText } from "./view.js";
+import { byId, part, prose } from "./view.js";
 
 // Buttons with data-opens open that dialog, those with data-closes close theirs.
 export function wireDialogs() {
@@ -67,18 +67,31 @@ function setBusy(form, busy) {
 function refuse(form, problem) {
   say(form, problem instanceof Problem ? problem.message : "This page has an error. Reload it.");
   const culprit = [...form.elements].find(
-    ({ name }) => name && problem.field && (name === problem.field || name.endsWith(`.${problem.field}`)),
+    ({ name }) => name && problem.field && `.${name}.`.includes(`.${problem.field}.`),
   );
   if (!culprit) return;
   const folded = culprit.closest("details");
   if (folded) folded.open = true;
   culprit.setAttribute("aria-invalid", "true");
+  if (culprit.matches("input:not([type=checkbox], [type=radio], [type=hidden]), select, textarea")) explainAt(culprit, part(form, "alert"));
   culprit.focus();
+}
+
+// The message stays below the field until the form is sent or opened again.
+function explainAt(field, alert) {
+  const note = document.createElement("p");
+  Object.assign(note, { className: "field-problem", id: `${field.id}-problem`, role: "alert" });
+  note.dataset.keep = "";
+  note.append(...alert.childNodes);
+  alert.hidden = true;
+  field.after(note);
+  field.setAttribute("aria-errormessage", note.id);
 }
 
 function say(form, words) {
   const alert = part(form, "alert");
+  for (const note of form.querySelectorAll(".field-problem")) note.remove();
   alert.hidden = !words;
-  setText(alert, words);
+  alert.replaceChildren(...prose(words));
   if (!words) for (const field of form.elements) field.removeAttribute("aria-invalid");
 }

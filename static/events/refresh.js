@@ -19,7 +19,7 @@ let etag = "";
 let timer = 0;
 
 // Attributes that hold what a reader has opened, typed, ticked or chosen.
-const READERS = { open: "dialog, details", value: "input:not([type=checkbox], [type=radio])", checked: "input", selected: "option", "aria-invalid": "*" };
+const READERS = { open: "dialog, details", value: "input:not([type=checkbox], [type=radio]), textarea", checked: "input", selected: "option", "aria-invalid": "*" };
 
 // Fields of a closed dialog get new defaults.
 const isReaders = (name, element) => READERS[name] !== undefined && element.matches(READERS[name])
@@ -28,6 +28,7 @@ const isReaders = (name, element) => READERS[name] !== undefined && element.matc
 const MORPH = {
   callbacks: {
     beforeNodeMorphed: (old) => !(old instanceof Element && old.matches("[data-keep], form[aria-busy=true]")),
+    beforeNodeRemoved: (old) => !(old instanceof Element && old.matches(".field-problem")),
     beforeAttributeUpdated: (name, element) => !isReaders(name, element),
   },
 };

@@ -7,6 +7,8 @@ import { wireMenus } from "../common/menu.js";
 import { follow } from "../events/live.js";
 import { wireLeftovers } from "../operations/leftovers.js";
 import { wireRebuild } from "./rebuild.js";
+import { wireEdit } from "./edit.js";
+import { wireRemove } from "./remove.js";
 import { wireWipe } from "./wipe.js";
 import { merge, refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
@@ -95,6 +97,8 @@ wireForm("protect-form", async ({ reason }) => {
 });
 
 wireRebuild(id);
+wireEdit(id);
+wireRemove(id);
 wireWipe(id);
 
 // The API replaces all options of a host. Those that a form does not show stay as they are.
@@ -144,13 +148,6 @@ wireForm("retry-form", async ({ cluster_password: password }) => {
   location.assign(`/ops/${operation.id}`);
 });
 
-wireForm("remove-form", async ({ cluster = "keep", wipe, cluster_password: password }) => {
-  const query = `cluster=${cluster}${wipe ? `&wipe=${encodeURIComponent(wipe)}` : ""}`;
-  const operation = await call(
-    "DELETE", `/api/hosts/${id}?${query}`, password ? { cluster_password: password } : undefined);
-  location.assign(operation ? `/ops/${operation.id}` : "/");
-});
-
 // --- the answer file ---
 
 async function showAnswer() {
@@ -164,7 +161,7 @@ byId("answer").addEventListener("toggle", showAnswer);
 follow(({ event, host_id: host }) => host === id && event === "host.configured" && showAnswer());
 
 // Links from elsewhere open the dialog at once.
-const dialogs = { "#rebuild": "open-rebuild", "#remove": "open-remove", "#profile": "open-profile", "#wipe": "open-wipe" };
+const dialogs = { "#rebuild": "open-rebuild", "#remove": "open-remove", "#edit": "open-edit", "#profile": "open-profile", "#wipe": "open-wipe" };
 const wanted = byId(dialogs[location.hash]);
 if (wanted) {
   history.replaceState(null, "", location.pathname);

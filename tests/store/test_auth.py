@@ -150,5 +150,5 @@ def test_credentials_survive_the_migration_to_roles(tmp_path: Path) -> None:
         assert token is not None
         assert (token.role, token.state(NOON)) == (Role.ADMIN, "valid")
         assert session is not None
-        assert (session.name, session.user.role) == ("browser session 1", Role.ADMIN)
+        assert (session.name, session.user.role) == ("admin (browser 1)", Role.ADMIN)
         assert trio.run(store.write, lambda db: auth.use_link(db, b"3", NOON)) == auth.User()

@@ -25,3 +25,8 @@ def duration(seconds: float) -> str:
         return f"{hours} h" if hours < 48 else f"{round(hours / 24)} days"
     minutes, rest = divmod(round(seconds), 60)
     return f"{minutes} min {rest} s" if minutes and rest else f"{minutes} min" if minutes else f"{rest} s"
+
+
+def ending(outcome: str | None, detail: str) -> str:
+    """Like `done`, `failed: no answer` or `cancelled by anna`."""
+    return detail if detail.startswith(f"{outcome} by ") else ": ".join(filter(None, [outcome, detail]))

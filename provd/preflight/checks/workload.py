@@ -217,7 +217,7 @@ def rules(facts: Facts) -> Check | None:
     if survey.ha_rules is None:
         return facts.unreadable("rules", "provd could not read the HA rules.", "ha_rules")
     naming = [f"{one.kind} {one.id}" for one in survey.ha_rules if any(map(facts.is_this_host, one.nodes))]
-    evidence = f"{len(survey.ha_rules)} rules and groups in the cluster"
+    evidence = f"rules and groups in the cluster: {len(survey.ha_rules)}"
     if not naming:
         return ok("rules", f"No HA rule names {facts.name}.", evidence)
     sentence = f"These HA rules name {facts.name} and will apply again after the rebuild: {listed(naming)}."

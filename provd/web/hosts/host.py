@@ -12,10 +12,10 @@ from provd.domain.installation.products import Product
 from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.machines.power import PowerAction, WakeOnLan
-from provd.domain.operations import Kind, Operation
+from provd.domain.operations import Operation
+from provd.domain.text.wording import ending
 from provd.images.signed_loaders import GRUB
 from provd.installer.plan import plan_or_reason
-from provd.operations.kinds.registry import KINDS
 from provd.progress.last_attempt import last_attempt
 from provd.store import activity, inventory_outbox, operations
 from provd.store.cluster import member_machines, snapshots
@@ -25,7 +25,7 @@ from provd.web.daemon_parts import Parts
 from provd.web.hosts.boot_once import boot_once_view
 from provd.web.hosts.boot_trail import trail_view
 from provd.web.hosts.host_cards import installation, inventory, machine_view
-from provd.web.hosts.host_status import Facts, blocked, ending, outlook
+from provd.web.hosts.host_status import Facts, blocked, outlook
 from provd.web.hosts.host_views import delay_of, lacks_password, needs_password, one_host
 from provd.web.hosts.machine_questions import questions
 from provd.web.hosts.running_system import running_system
@@ -106,7 +106,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             local_boots=LOCAL_BOOTS,
             products=tuple(Product),
             wipe=None,
-            removal_steps=[step.title for step in KINDS[Kind.DECOMMISSION].steps.values()],
+            type_names={key: one.display_name for key, one in parts.server_types.current.items()},
             certificates=certificates(parts, host.id),
             power_actions=power_actions(parts, host),
             power_drivers=POWER_DRIVERS,
@@ -193,7 +193,7 @@ def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
 
 
 def _end(operation: Operation) -> str:
-    return f"{kind_words(operation.kind)} {ending(operation)}"
+    return f"{kind_words(operation.kind)} {ending(operation.outcome, operation.detail)}"
 
 
 def _preselected_restore(parts: Parts, host: Host) -> Restore:

@@ -10,6 +10,7 @@ from attrs import frozen
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import TRAITS, Kind, Operation, Outcome
+from provd.domain.text.wording import ending
 from provd.web.rendering import duration
 from provd.web.words import kind_words
 
@@ -124,13 +125,8 @@ def _last_failure(operation: Operation | None) -> str:
     """Of an attempt that changed nothing."""
     if operation is None or operation.outcome is Outcome.DONE:
         return ""
-    return f"Last attempt: {kind_words(operation.kind)} {operation.id} {ending(operation)}"
-
-
-def ending(operation: Operation) -> str:
-    """Like `failed: no answer`, or `cancelled by anna`."""
-    said = operation.detail.startswith(f"{operation.outcome} ")
-    return operation.detail if said else f"{operation.outcome}: {operation.detail}"
+    end = ending(operation.outcome, operation.detail)
+    return f"Last attempt: {kind_words(operation.kind)} {operation.id} {end}"
 
 
 def blocked(facts: Facts) -> Mapping[str, str]:

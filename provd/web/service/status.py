@@ -13,6 +13,7 @@ from provd.domain.checks import Check, CheckView, Result, check_view, most_urgen
 from provd.domain.lifecycle import State
 from provd.store import hosts, operations
 from provd.system import systemd
+from provd.web.cluster.renewal import RenewalView, renewal_view
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Unavailable, endpoint
 from provd.web.json_views import OperationView, operation_view
@@ -38,6 +39,8 @@ class StatusView(TypedDict):
     """The number of hosts in each state."""
     operations: Sequence[OperationView]
     """The running ones."""
+    renewal: RenewalView | None
+    """The renewal of the cluster, while it runs or is paused."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -82,6 +85,7 @@ async def watch_health(parts: Parts) -> None:
 
 def status_view(parts: Parts) -> StatusView:
     found = problems(parts)
+    renewal = renewal_view(parts)
     states = Counter(host.state for host in parts.store.read_cached(hosts.everyone))
     return {
         "version": __version__,
@@ -90,4 +94,5 @@ def status_view(parts: Parts) -> StatusView:
         "problems": [check_view(check) for check in found],
         "hosts": {state: states[state] for state in State},
         "operations": [operation_view(one) for one in parts.store.read_cached(operations.active)],
+        "renewal": renewal if renewal is not None and renewal["ended_at"] is None else None,
     }

@@ -276,7 +276,7 @@ async def test_the_rebuild_dialog_waits_for_the_checks(parts: Parts) -> None:
     page = Page(await html(parts, f"/hosts/{host.id}"))
     assert page.by_id("verdict")["role"] == "status"
     assert {"disabled", "data-blocked"} <= page.by_id("rebuild-go").keys()
-    assert not {"hostname", "force", "drain"} & set(page.all("name"))
+    assert not {"rebuild-hostname", "rebuild-force", "rebuild-drain"} & set(page.all("id"))
 
 
 def a_check(result: Result, name: str) -> Mapping[str, object]:
@@ -414,7 +414,7 @@ async def test_boot_options(parts: Parts) -> None:
     assert parts.fleet.host(host.id).options == evolve(options, discovery=Discovery.BOOT_SERVER, loader=None)
     page = Page(await html(parts, f"/hosts/{host.id}"))
     chosen = [attributes["value"] for _, attributes in page.elements if "selected" in attributes]
-    assert chosen == ["boot-server", "", ""]  # and the default power driver
+    assert chosen == ["compute", "boot-server", "", ""]  # and the default power driver
     refused = await client.patch(path, json={"options": {"loader": "../etc/passwd"}})
     assert (refused.status_code, (await refused.get_json())["field"]) == (422, "options.loader")
 

@@ -248,7 +248,7 @@ async def test_a_link_works_once(store: Store, fleet: Fleet) -> None:
     assert session is not None
     visitor = await authenticator.authenticate(None, session.reveal())
     assert visitor is not None
-    assert (visitor.name, visitor.role, visitor.by_token) == ("browser session 1", Role.ADMIN, False)
+    assert (visitor.name, visitor.role, visitor.by_token) == ("admin (browser 1)", Role.ADMIN, False)
     assert await authenticator.open_session(token_in(link)) is None
     assert await authenticator.open_session(Secret("x")) is None
 

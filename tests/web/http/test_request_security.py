@@ -272,7 +272,7 @@ async def test_handlers_know_the_user(store: Store) -> None:
     app = make_app(store)
     for headers, actor in (
         (await bearer_of(store), "token laptop admin"),
-        (await cookie_of(store), "browser session 1"),
+        (await cookie_of(store), "admin (browser 1)"),
     ):
         seen = await (await ask(app, "GET", "/api/hosts", headers=headers)).get_json()
         assert (seen["actor"], seen["auth_off"]) == (actor, False)

@@ -1,0 +1,64 @@
+"""`provd host edit`."""
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import WrongUse
+from provd.cli.output import host_argument, output_option, print_json
+
+
+@click.command()
+@host_argument
+@click.option("--name", metavar="NAME", help="Not possible for a cluster member.")
+@click.option("--mac", metavar="MAC", help="Of the network card it boots from.")
+@click.option("--type", "server_type", metavar="TYPE", help="Its server type.")
+@click.option("--serial", metavar="NUMBER", help="Serial number on the machine's label, which identifies it.")
+@click.option("--address", "cidr", metavar="ADDRESS", help="Like 192.168.1.21/24, or dhcp.")
+@click.option("--gateway", metavar="ADDRESS", help="Needed for its first static address.")
+@click.option("--dns", metavar="ADDRESS", help="Needed for its first static address.")
+@click.option(
+    "--disk",
+    "disks",
+    multiple=True,
+    metavar="DISK",
+    help="Install on this disk. Repeat it for each disk of a RAID. default: those of its type.",
+)
+@output_option
+@click.pass_obj
+def edit(
+    client: Client,
+    host: str,
+    name: str | None,
+    mac: str | None,
+    server_type: str | None,
+    serial: str | None,
+    cidr: str | None,
+    gateway: str | None,
+    dns: str | None,
+    disks: tuple[str, ...],
+    output: str,
+) -> None:
+    """Change the name, type, address or disks of a host.
+
+    Nothing changes on the machine until its next installation.
+    """
+    body = _given(hostname=name, mac=mac, server_type=server_type, serial=serial)
+    if disks:
+        body["disks"] = [] if disks == ("default",) else list(disks)
+    if cidr is not None and cidr.lower() == "dhcp":
+        body["dhcp"], cidr = True, None
+    address = _given(cidr=cidr, gateway=gateway, dns=dns)
+    if not body and not address:
+        raise WrongUse("Name what to change, for example with --name or --address")
+    found = client.host(host)
+    if address:
+        body["address"] = (found["options"].get("address") or {}) | address
+    edited = client.post(f"/api/hosts/{found['id']}/edit", body)
+    if output == "json":
+        print_json(edited)
+    else:
+        click.echo(f"Saved {edited['hostname']}. It applies from the next installation", err=True)
+
+
+def _given(**values: str | None) -> Json:
+    return {name: value for name, value in values.items() if value is not None}

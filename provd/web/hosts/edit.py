@@ -1,0 +1,33 @@
+"""Edits a host."""
+
+from quart import Blueprint, g
+
+from provd.domain.hosts import HostId
+from provd.operations.edit_host import HostEdit, HostEditor
+from provd.web.daemon_parts import Parts
+from provd.web.hosts.host_views import one_host
+from provd.web.http.endpoints import endpoint
+from provd.web.json_views import HostView
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("edit_host", __name__)
+
+    @routes.post("/api/hosts/<id:host_id>/edit")
+    @endpoint
+    async def edit_host(host_id: HostId, body: HostEdit) -> HostView:
+        """Change the name, MAC address, type, address or disks of an idle host.
+
+        Nothing changes on the machine before its next rebuild. A cluster member cannot be renamed.
+        """
+        editor = HostEditor(
+            config=parts.config,
+            server_types=parts.server_types,
+            access=parts.cluster_access,
+            fleet=parts.fleet,
+        )
+        if body.hostname is not None or body.mac is not None:
+            await parts.member_machines.refresh()
+        return one_host(parts, await editor.edit(host_id, body, g.actor))
+
+    return routes

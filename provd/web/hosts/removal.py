@@ -1,0 +1,92 @@
+"""Checks the removal of a host from the cluster, before an operator confirms it."""
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from attrs import frozen
+from quart import Blueprint, Response
+
+from provd.domain.errors import ClusterFailed, Conflict
+from provd.domain.hosts import HostId
+from provd.domain.operations import Guests, Kind
+from provd.domain.text.secrets import Secret
+from provd.operations.wipe import check_can_go
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import endpoint
+from provd.web.rendering import fragment, wants_fragment
+
+
+@frozen(kw_only=True)
+class RemovalCheckRequest:
+    cluster_password: Secret | None = None
+    wipe: bool = False
+    """Its disks are to be erased too."""
+
+
+class RemovalView(TypedDict):
+    hostname: str
+    problem: str | None
+    """Why it cannot be removed now."""
+    member: bool
+    """The cluster lists it."""
+    moved_guests: Sequence[str]
+    """They move to other members first."""
+    lost_guests: Sequence[str]
+    """They stay on a member that is offline."""
+    remaining: Sequence[str]
+    """The other members."""
+    spare_votes: int | None
+    """How many votes these can lose afterwards."""
+    steps: Sequence[str]
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("removal", __name__)
+
+    @routes.post("/api/hosts/<id:host_id>/removal-check")
+    @endpoint
+    async def check_removal(host_id: HostId, body: RemovalCheckRequest) -> RemovalView | Response:
+        """Check what removing a host with `cluster=remove` would do. Changes nothing."""
+        view = await removal_view(parts, host_id, body)
+        if wants_fragment():
+            return fragment("hosts/host/removal.html", removal=view, wipe=body.wipe)
+        return view
+
+    return routes
+
+
+async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckRequest) -> RemovalView:
+    host = parts.fleet.host(host_id)
+    view = RemovalView(
+        hostname=host.hostname,
+        problem=None,
+        member=False,
+        moved_guests=[],
+        lost_guests=[],
+        remaining=[],
+        spare_votes=None,
+        steps=[],
+    )
+    try:
+        check_can_go(host, parts.protection)
+        options, survey = await parts.decommission_starter.check(
+            host, request.cluster_password, wipe=request.wipe
+        )
+    except (Conflict, ClusterFailed) as exc:
+        return {**view, "problem": f"{str(exc).removesuffix('.')}."}
+    view["steps"] = [row.title for row in parts.sequencer.plan(Kind.DECOMMISSION, host, options)]
+    member = options.member
+    if member is None or survey is None or survey.cluster is None:
+        return view
+    guests = [f"{one.vmid} {one.name}".strip() for one in survey.guests or () if one.node == member.name]
+    if survey.guests is None:
+        guests = ["All guests that provd could not read"]
+    rest, moves = survey.cluster.without_node(member.name), options.guests is not Guests.STAY
+    return {
+        **view,
+        "member": True,
+        "moved_guests": guests if moves else [],
+        "lost_guests": [] if moves else guests,
+        "remaining": sorted(node.name for node in rest.nodes),
+        "spare_votes": rest.spare_votes(),
+    }

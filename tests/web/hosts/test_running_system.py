@@ -1,0 +1,68 @@
+"""What tiles, host pages and the API say about the system on a host, and the words of pages."""
+
+from ipaddress import ip_address
+
+from attrs import evolve
+
+from provd.domain.cluster.cluster import Guest
+from provd.domain.errors import Reason
+from provd.domain.lifecycle import State
+from provd.domain.operations import Outcome
+from provd.web.words import prose
+from web.page_lab import EVIL, Page, active, end, get, host_in, html, snapshot_of
+
+
+def see_member(parts, guests, *, online=True):
+    snapshot = snapshot_of("pve1")
+    [node] = snapshot.survey.cluster.nodes
+    node = evolve(node, address=ip_address("2001:db8::5"), online=online)
+    cluster = evolve(snapshot.survey.cluster, nodes=(node,))
+    survey = evolve(snapshot.survey, cluster=cluster, guests=guests, releases={"pve1": "9.1.4"})
+    parts.cluster_monitor.last = evolve(snapshot, survey=survey)
+
+
+async def test_shows_address_release_and_guests(parts):
+    host = await host_in(parts, State.READY)
+    guest = Guest(vmid=100, kind="qemu", node="pve1", name=EVIL, status="running")
+    others = (evolve(guest, vmid=101, node="pve2"), evolve(guest, vmid=102, template=True))
+    see_member(parts, (guest, evolve(guest, vmid=103, status="stopped"), *others))
+    tile, page = Page(await html(parts, "/")), Page(await html(parts, f"/hosts/{host.id}"))
+    assert "Proxmox VE 9.1.4 2 guests, 1 running" in tile.text
+    assert f"100 {EVIL} running" in page.text
+    assert "https://[2001:db8::5]:8006/" in set(tile.all("href")) & set(page.all("href"))
+    system = (await (await get(parts, f"/api/hosts/{host.id}/system")).get_json())["system"]
+    assert [one["vmid"] for one in system["guests"]] == [100, 103]
+
+
+async def test_unread_guests_are_not_shown_as_none(parts):
+    host = await host_in(parts, State.READY)
+    see_member(parts, None, online=False)
+    tile = Page(await html(parts, "/"))
+    assert "Offline" in tile.text
+    assert "No guests" not in tile.text
+    assert "proxmox" not in tile.all("data-part")
+    assert "Guests unknown" in Page(await html(parts, f"/hosts/{host.id}")).text
+
+
+async def test_a_cancellation_needs_attention_only_if_a_disk_was_touched(parts):
+    await host_in(parts, State.PXE_BOOTED, "pve1", 1)
+    await host_in(parts, State.INSTALLING, "pve2", 2)
+    await host_in(parts, State.PXE_BOOTED, "pve3", 3)
+    outcomes = [Outcome.CANCELLED, Outcome.CANCELLED, Outcome.FAILED]
+    for operation, outcome in zip(sorted(active(parts), key=lambda one: one.id), outcomes, strict=True):
+        await parts.fleet.change(lambda change, it=(operation, outcome): end(change, *it, Reason("why")))
+    assert Page(await html(parts, "/?show=registered")).tiles == ["pve1"]
+    assert Page(await html(parts, "/?show=failed")).tiles == ["pve2", "pve3"]
+    assert "mark-ready" not in Page(await html(parts, "/hosts/1")).all("id")
+    assert (await (await get(parts, "/api/hosts/1")).get_json())["state"] == "failed"
+
+
+async def test_pages_use_words_for_states(parts):
+    for number, state in enumerate((State.PXE_READY, State.PXE_BOOTED, State.FIRST_BOOT), start=1):
+        await host_in(parts, state, f"pve{number}", number)
+    badges = [text for tag, text in Page(await html(parts, "/")).texts if tag == "span"]
+    assert {"waiting for boot", "starting installer", "setting up"} <= set(badges)
+
+
+def test_backticks_become_code_and_nothing_else_does():
+    assert prose("run `a <b>` or ` <i>") == "run <code>a &lt;b&gt;</code> or ` &lt;i&gt;"
