@@ -127,6 +127,12 @@ def set_mac(db: Db, host_id: HostId, mac: Mac) -> None:
     db.execute("DELETE FROM sightings WHERE mac = ?", (str(mac),))
 
 
+def set_machine(db: Db, host_id: HostId, mac: Mac) -> None:
+    """Another machine takes the place of the host. No other host may have its MAC."""
+    db.execute("UPDATE hosts SET mac = ?, memory_mib = NULL WHERE id = ?", (str(mac), host_id))
+    db.execute("DELETE FROM sightings WHERE mac = ?", (str(mac),))
+
+
 def set_server_type(db: Db, host_id: HostId, server_type: str) -> None:
     db.execute("UPDATE hosts SET server_type = ? WHERE id = ?", (server_type, host_id))
 

@@ -9,12 +9,10 @@ from attrs import frozen
 
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
-from provd.domain.operations import TRAITS, Kind, Operation, Outcome
+from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome
 from provd.domain.text.wording import ending
 from provd.web.rendering import duration
 from provd.web.words import kind_words
-
-BUILDS = (Kind.REBUILD, Kind.REJOIN)
 
 
 @frozen(kw_only=True)
@@ -96,7 +94,8 @@ def _failed(facts: Facts) -> Outlook:
     if facts.host.retry_until is not None:
         ahead = "“Retry from join” joins the installed system without reinstalling it."
     else:
-        ahead = "The host boots from its local disk. Fix the cause, then press Rebuild."
+        button = "Replace" if ended is not None and ended.kind is Kind.REPLACE else "Rebuild"
+        ahead = f"The host boots from its local disk. Fix the cause, then press {button}."
     if ended is None:
         return Outlook(text="Failed. The operation is no longer in the database.", next=ahead)
     return Outlook(
