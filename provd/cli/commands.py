@@ -28,6 +28,7 @@ from provd.cli.machines import machine
 from provd.cli.operations import operation
 from provd.cli.output import print_checks
 from provd.cli.power import boot_once, power, trust_bmc
+from provd.cli.settings import settings
 from provd.cli.setup import setup
 from provd.cli.status import status
 from provd.cli.system_disks import disks
@@ -138,6 +139,7 @@ for command in (
     machine,
     image,
     cluster,
+    settings,
     doctor,
     login,
     logout,

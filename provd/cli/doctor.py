@@ -66,8 +66,13 @@ def router_settings(client: Client, name: str) -> str:
 def check_config(client: Client) -> None:
     """Check the configuration and print it, without secrets.
 
-    Reports file, line, key and reason of every mistake. The exit code is 2 if there is one.
+    Reports file, line, key and reason of every mistake. The exit code is 2 if there is one. Otherwise
+    it ends with what a rebuild still needs.
     """
     from provd.cli.offline import check_config
+    from provd.domain.checks import checks_view
 
-    click.echo(check_config(client.config_file))
+    text, lacking = check_config(client.config_file)
+    click.echo(text)
+    verdict = "Warning: the configuration is valid, but not complete."
+    print_checks(checks_view(lacking), verdict if lacking else "OK: the configuration is complete.")

@@ -23,13 +23,18 @@ from provd.daemon import sole_daemon
 from provd.doctor.checks import examine
 from provd.doctor.doctor import router_snippets
 from provd.doctor.storage import check_credentials
-from provd.domain.checks import checks_view, healthy
+from provd.domain.checks import Check, Result, checks_view, healthy
 from provd.domain.errors import ConfigError, NotFound, Refused, StoreError
 from provd.domain.roles import Role
+from provd.domain.text.secrets import Secret
 from provd.images.import_progress import Progress
 from provd.images.library import ImageLibrary
 from provd.notifications.notifier import read_targets
+from provd.settings import review
+from provd.settings.keys import ROOT_HASH
 from provd.settings.layers import load_settings, open_server_types
+from provd.settings.sealing import MASK
+from provd.store import settings
 from provd.store.auth import User
 from provd.store.backup import back_up
 from provd.store.change_signal import ChangeSignal
@@ -83,8 +88,8 @@ def open_state(config: Config) -> Iterator[Store]:
         yield store
 
 
-def check_config(file: Path | None) -> str:
-    """The active settings. Raises `ConfigError` with all mistakes."""
+def check_config(file: Path | None) -> tuple[str, list[Check]]:
+    """The active settings, and what they lack. Raises `ConfigError` with all mistakes."""
     config = load_settings(file, os.environ)
     credentials, has_file = credentials_dir(os.environ), config.source.exists()
     with as_owner(config.paths.state_dir):
@@ -95,9 +100,18 @@ def check_config(file: Path | None) -> str:
         read_targets(config, credentials)
         if config.https.certificate_file is not None:
             https_context(config)
-        types = open_server_types(config).current
-    names = ", ".join(sorted(types))
-    return f"{describe(config)}\n{config.paths.server_types}: {len(types)} server types: {names}"
+        types = open_server_types(config)
+    origin = f"{types.path}: " if types.from_file == types.current and types.current else ""
+    names = f"{origin}{len(types.current)} server types: {', '.join(sorted(types.current))}"
+    # The sealing key can be a credential of the service, so the stored hash is not opened.
+    if any(one.key == ROOT_HASH for one in settings.peek(config.paths.database)):
+        config.credentials = attrs.evolve(config.credentials, root_password_hash=Secret(MASK))
+    checks = [
+        *([] if config.network_confirmed else [review.unconfirmed_network()]),
+        review.root_password(config.credentials.root_password_hash is not None),
+        review.example_values(config, types),
+    ]
+    return f"{describe(config)}\n{names}", [check for check in checks if check.result is not Result.OK]
 
 
 def examine_network(file: Path | None, listening: float | None) -> Json:

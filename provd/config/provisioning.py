@@ -395,7 +395,8 @@ def describe(config: Config) -> str:
     sections["notify"] = {
         name: attrs.asdict(target, value_serializer=show_value) for name, target in config.notify.items()
     }
-    return f"# {config.source}\n" + yaml.safe_dump(sections, sort_keys=False, allow_unicode=True, width=110)
+    origin = config.source if config.source.exists() else f"There is no {config.source}"
+    return f"# {origin}\n" + yaml.safe_dump(sections, sort_keys=False, allow_unicode=True, width=110)
 
 
 def show_value(_: object, __: object, value: object) -> object:

@@ -5,6 +5,7 @@ While the file is invalid, the last valid server types stay active, and `problem
 
 import re
 from collections.abc import Awaitable, Callable, Iterator, Mapping
+from operator import attrgetter
 from pathlib import Path
 from types import MappingProxyType
 from typing import Annotated
@@ -12,6 +13,7 @@ from typing import Annotated
 import trio
 from attrs import evolve, frozen
 
+from provd.config import examples
 from provd.config.deadlines import DeadlineOverrides
 from provd.config.fields import Country, Disk, Domain, Filesystem, Keyboard, Mailto, Raid, Timezone
 from provd.config.yaml_file import PARSER, Document
@@ -147,6 +149,19 @@ def load_server_types(path: Path) -> Mapping[str, ServerType]:
     return MappingProxyType({key: evolve(settings, key=key) for key, settings in types.items()})
 
 
+def without_examples(server_type: ServerType) -> ServerType:
+    """Without the SSH key of the example, and without the example's addresses beside that key."""
+    keys, pool = server_type.profile.ssh_keys or (), server_type.addresses
+    if not examples.has_example(keys):
+        return server_type
+    own = tuple(key for key in keys if not examples.has_example(key))
+    return evolve(
+        server_type,
+        profile=evolve(server_type.profile, ssh_keys=own or None),
+        addresses=None if pool is not None and str(pool.first) == examples.FIRST_ADDRESS else pool,
+    )
+
+
 class ServerTypes:
     """The active server types, and what is wrong with the file if it is invalid."""
 
@@ -157,6 +172,8 @@ class ServerTypes:
         self.current: Mapping[str, ServerType] = {}
         """Those of the file, and the stored ones with other keys."""
         self.problem: str | None = None
+        self.ignored: list[str] = []
+        """The keys in the file that have the values of the example."""
         self._optional = optional
         self._stored: Mapping[str, ServerType] = {}
         self._load()
@@ -170,7 +187,14 @@ class ServerTypes:
         self._loaded = self._version()
         # A file that disappears is a problem, and its types stay.
         if self.from_file or not self._optional or not is_missing(self.path):
-            self.from_file = load_server_types(self.path)
+            written = load_server_types(self.path)
+            self.from_file = {key: without_examples(one) for key, one in written.items()}
+            self.ignored = [
+                f"{key}.{name}"
+                for key, one in written.items()
+                for name in ("profile.ssh_keys", "addresses")
+                if attrgetter(name)(one) != attrgetter(name)(self.from_file[key])
+            ]
             self.use_stored(self._stored)
 
     def of(self, host: Host) -> ServerType | None:

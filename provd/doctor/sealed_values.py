@@ -4,6 +4,7 @@ from attrs import field, frozen
 
 from provd.domain.checks import Check, ok, warning
 from provd.domain.errors import StoreError
+from provd.store import settings as stored
 from provd.store.cluster import snapshots
 from provd.store.database import Db
 from provd.store.machines import power
@@ -27,12 +28,17 @@ class SealedValues:
         }
         lost = {"power passwords": passwords, "saved settings": settings}
         names = [f"the {what} of {', '.join(sorted(hosts))}" for what, hosts in lost.items() if hosts]
+        names += [
+            f"the secrets of {one.key}"
+            for one in stored.everything(db)
+            if one.sealed is not None and not self._opens(one.sealed, stored.seal_context(one.key))
+        ]
         if not names:
             return ok(NAME, "It opens all power passwords and saved settings.")
         return warning(
             NAME,
             f"provd cannot read {' and '.join(names)}: they were encrypted with another sealing key.",
-            advice=f"{RESTORE_KEY}, and restart provd. If the key is lost, enter power passwords again; "
+            advice=f"{RESTORE_KEY}, and restart provd. If the key is lost, enter passwords and URLs again; "
             "the next rebuild of a member saves its settings again.",
         )
 

@@ -39,6 +39,8 @@ WHEN_IDLE = (
 KEYS = (*WHEN_IDLE, *AT_ONCE)
 """All other keys name files, open ports, weaken the sign-in or send credentials elsewhere."""
 
+LISTS = ("server.allowed_hosts", "credentials.root_ssh_keys")
+
 TOGETHER = (NETWORK_BOOT, ("install.filesystem", "install.raid"))
 """A file that sets one key of a group decides all of them, so that it means what it means alone."""
 

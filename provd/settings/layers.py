@@ -4,11 +4,13 @@ The first of them that has a key wins. The result passes the same validation as 
 """
 
 from collections.abc import Mapping
+from functools import cached_property
 from io import BytesIO
 from pathlib import Path
 
 from attrs import evolve, frozen
 
+from provd.config.examples import without_examples
 from provd.config.provisioning import DEFAULT_CONFIG, Config, resolve
 from provd.config.server_types import ServerType, ServerTypes, parse_server_types
 from provd.config.yaml_file import PARSER, Document
@@ -30,13 +32,22 @@ class Layers:
     """provisioning.yaml as it was at the start. It is empty if there is no such file."""
     environ: Mapping[str, str]
 
+    @cached_property
+    def _without_examples(self) -> tuple[dict[str, object], list[str]]:
+        return without_examples(self.document.values)
+
+    @property
+    def ignored(self) -> list[str]:
+        """The keys that have the values of the example, and count as not set."""
+        return self._without_examples[1]
+
     def line_of(self, key: str) -> int | None:
         """Where the file decides this key. None: it leaves the key to the stored settings."""
         lines = (self._line(path_of(one)) for one in keys.group_of(key))
         return next((line for line in lines if line is not None), None)
 
     def _line(self, path: tuple[str, ...]) -> int | None:
-        value: object = self.document.values
+        value: object = self._without_examples[0]
         for name in path:
             if isinstance(value, dict):  # `pxe: off` decides the whole section.
                 value = value.get(name)
@@ -56,7 +67,7 @@ class Layers:
         return evolve(config, stored=stored, network_confirmed=confirmed)
 
     def _parse(self, values: Values) -> Config:
-        merged = dict(self.document.values)
+        merged = dict(self._without_examples[0])
         for key, value in values.items():
             section, *inner = path_of(key)
             if section != keys.SERVER_TYPES and self.line_of(key) is None:

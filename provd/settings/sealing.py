@@ -8,7 +8,7 @@ from typing import Any
 from provd.domain.errors import Problem, StoreError
 from provd.domain.text.input_parser import KeyPath
 from provd.settings.keys import NOTIFY, ROOT_HASH, SERVER_TYPES, path_of
-from provd.store.settings import StoredSetting
+from provd.store.settings import StoredSetting, seal_context
 from provd.system.keys import Seal
 
 MASK = "***"
@@ -69,7 +69,7 @@ def restore_secrets(key: str, value: object, old: object) -> list[Problem]:
 def seal_setting(key: str, value: object, seal: Seal) -> StoredSetting:
     if (shown := masked(key, value)) == value:
         return StoredSetting(key, value)
-    return StoredSetting(key, shown, seal.seal(json.dumps(value).encode(), _context(key)))
+    return StoredSetting(key, shown, seal.seal(json.dumps(value).encode(), seal_context(key)))
 
 
 def open_setting(row: StoredSetting, seal: Seal | None) -> object:
@@ -77,7 +77,7 @@ def open_setting(row: StoredSetting, seal: Seal | None) -> object:
     if row.sealed is None:
         return row.value
     try:
-        return json.loads(seal.open(row.sealed, _context(row.key))) if seal is not None else None
+        return json.loads(seal.open(row.sealed, seal_context(row.key))) if seal is not None else None
     except StoreError:
         return None
 
@@ -89,7 +89,3 @@ def open_settings(rows: Iterable[StoredSetting], seal: Seal | None) -> dict[str,
         row.key: without_secrets(row.key, row.value) if value is None else value for row, value in opened
     }
     return {key: value for key, value in values.items() if value is not None}
-
-
-def _context(key: str) -> str:
-    return f"settings/{key}"

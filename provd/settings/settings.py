@@ -1,25 +1,26 @@
 """Changes the stored settings: validates them together, saves them, and applies them."""
 
 import json
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 
 import trio
 from attrs import evolve
 
+from provd.config.examples import has_example
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
+from provd.config.yaml_types import typed
 from provd.domain.activity import Event, NewActivity
-from provd.domain.errors import ConfigError, Conflict, Invalid, Problem
+from provd.domain.errors import Conflict, Invalid, Problem
 from provd.domain.operations import TRAITS
 from provd.domain.text.input_parser import EMPTY, InputErrors, show_path
 from provd.domain.text.secrets import Secret
 from provd.installer.plan import plan_or_reason
-from provd.netboot import interfaces
 from provd.notifications.notifier import Notifier, read_target
 from provd.settings import keys, rules, sealing
 from provd.settings.keys import Values, path_of
 from provd.settings.layers import layers_of, stored_types
-from provd.settings.own_address import proposed_address, url_at
+from provd.settings.own_address import own_addresses, proposed_address, url_at
 from provd.store import hosts, operations, settings
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db
@@ -115,7 +116,7 @@ class Settings:
         hashed = await trio.to_thread.run_sync(hash_password, password)
         await self.change({keys.ROOT_HASH: hashed.reveal()}, by=by)
 
-    def proposed_network(self, interface: str | None = None) -> dict[str, object]:
+    def proposed_network(self, interface: str | None = None) -> dict[str, str]:
         """Interface, subnet and public URL for this machine. Only the URL if it has no address on a LAN."""
         config = self.wanted
         if interface not in (None, config.pxe.interface):
@@ -129,7 +130,11 @@ class Settings:
         given = {key: value for key, value in (chosen or {}).items() if value not in EMPTY}
         interface = given.get("pxe.interface")
         proposed = self.proposed_network(str(interface) if interface else None)
-        if keys.PUBLIC_URL in self.stored and not interface:
+        if "pxe.subnet" not in {*proposed, *given} and not self.file_of("pxe.subnet"):
+            names = ", ".join(dict.fromkeys(own.interface for own in own_addresses())) or "none"
+            reason = f"needs an IPv4 address on a LAN, where provd listens. Interfaces with one: {names}"
+            raise Invalid(f"pxe.interface: {reason}", "pxe.interface", [(("pxe", "interface"), reason)])
+        if keys.PUBLIC_URL in self.stored:
             del proposed[keys.PUBLIC_URL]
         values = {
             key: value for key, value in {"pxe.enabled": True, **proposed}.items() if not self.file_of(key)
@@ -166,8 +171,11 @@ class Settings:
                 stored.pop(key, None)
             elif file := self.file_of(key):
                 problems.append((path_of(key), f"is set by {file}. Change it there, or remove it there"))
+            elif has_example(value):
+                problems.append((path_of(key), "has a value of the example. Use your own"))
             else:
-                stored[key] = json.loads(json.dumps(value))
+                kind = ServerType if path_of(key)[0] == keys.SERVER_TYPES else str
+                stored[key] = typed(json.loads(json.dumps(value)), kind)
                 problems += sealing.restore_secrets(key, stored[key], self.stored.get(key))
         if problems:
             raise InputErrors(*problems)
@@ -180,7 +188,9 @@ class Settings:
             if not self.file_of(f"{keys.NOTIFY}.{name}"):
                 problems += rules.target_errors(name, config.notify[name])
         if config.pxe.enabled and set(changed) & set(keys.NETWORK_BOOT) and not self.file_of("pxe.enabled"):
-            problems += _lan_errors(config)
+            problems += rules.lan_errors(config)
+        if {"install.filesystem", "install.raid"} & set(changed) and not self.file_of("install.raid"):
+            problems += rules.raid_errors(config.install)
         if problems:
             raise InputErrors(*problems)
         return config, types
@@ -221,14 +231,3 @@ class Settings:
 def _set_up(server_type: ServerType | None) -> object:
     """What a host gets after its installation."""
     return server_type and (server_type.gpu, server_type.profile)
-
-
-def _lan_errors(config: Config) -> Iterator[Problem]:
-    name, subnet = config.pxe.lan
-    key = "interface"
-    try:
-        interface = interfaces.find(name)
-        key = "subnet"
-        interfaces.address_in(interface, subnet)
-    except ConfigError as exc:
-        yield ("pxe", key), str(exc)

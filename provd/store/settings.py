@@ -19,6 +19,10 @@ class StoredSetting:
     """The whole value, if it has secrets."""
 
 
+def seal_context(key: str) -> str:
+    return f"settings/{key}"
+
+
 def everything(db: Db) -> list[StoredSetting]:
     rows = db.execute("SELECT key, value, sealed FROM settings ORDER BY key")
     return [StoredSetting(key, json.loads(value), sealed) for key, value, sealed in rows]

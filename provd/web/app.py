@@ -48,6 +48,8 @@ from provd.web.service import (
     security,
     status,
 )
+from provd.web.settings import api as settings_api
+from provd.web.settings import page as settings_page
 
 ROWS_AT_ONCE = 200
 
@@ -115,6 +117,8 @@ def create_app(parts: Parts) -> QuartTrio:
         app.register_blueprint(page.blueprint(parts))
     for page in (all_hosts, host, operation):
         app.register_blueprint(page.blueprint(parts, pages))
+    app.register_blueprint(settings_api.blueprint(parts))
+    app.register_blueprint(settings_page.blueprint(parts, pages))
     app.register_blueprint(deprecated_routes.blueprint(parts))
     app.register_blueprint(assets.blueprint())
     app.register_blueprint(api_docs.blueprint(app, pages, parts.config.dashboard_url))

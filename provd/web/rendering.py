@@ -38,6 +38,7 @@ NAVIGATION = (
     ("/images", "Images"),
     ("/doctor", "Doctor"),
     ("/access", "Access"),
+    ("/settings", "Settings"),
 )
 """The pages linked in the header."""
 

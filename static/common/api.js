@@ -1,10 +1,11 @@
 // Requests to the REST API. Errors are a Problem with a message for people.
 
 export class Problem extends Error {
-  constructor(status, detail, field = null) {
+  constructor(status, detail, field = null, errors = []) {
     super(detail);
     this.status = status;
     this.field = field;
+    this.errors = errors;
   }
 }
 
@@ -24,7 +25,7 @@ export async function call(method, path, body, headers = {}) {
   const answer = response.status === 204 ? null : await response.json().catch(() => null);
   if (response.status === 401) throw new Problem(401, "You are signed out. Reload this page to sign in.");
   if (!response.ok) {
-    throw new Problem(response.status, answer?.detail || answer?.title || `provd answered ${response.status}.`, answer?.field);
+    throw new Problem(response.status, answer?.detail || answer?.title || `provd answered ${response.status}.`, answer?.field, answer?.errors);
   }
   return answer;
 }

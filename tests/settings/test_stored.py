@@ -1,54 +1,33 @@
 """Settings in the database, beneath the files."""
 
 import subprocess
-from contextlib import asynccontextmanager
-from ipaddress import IPv4Interface
 
 import pytest
 
 from provd.domain.errors import ConfigError, Invalid
 from provd.domain.installation.install_plan import parse_root_password_hash
 from provd.domain.text.secrets import Secret
-from provd.netboot import interfaces
 from provd.settings import layers
 from provd.settings.layers import load_settings
 from provd.system.password_hash import sha512_crypt
-from provd.wiring import open_parts
-
-LAN = interfaces.Interface(
-    name="eth7", index=2, up=True, mac="02:00:00:00:00:01", addresses=[IPv4Interface("192.0.2.5/24")]
-)
 
 
-@pytest.fixture(autouse=True)
-def _machine(monkeypatch, tmp_path):
-    monkeypatch.setattr(interfaces, "interfaces", lambda: [LAN])
-    monkeypatch.setattr(layers, "DEFAULT_CONFIG", tmp_path / "provisioning.yaml")
-
-
-@asynccontextmanager
-async def started(directory):
-    environ = {"STATE_DIRECTORY": str(directory / "state")}
-    async with open_parts(load_settings(None, environ), environ) as parts:
-        yield parts
-
-
-async def test_network_boot_is_off_until_it_is_confirmed(tmp_path):
-    async with started(tmp_path) as parts:
+async def test_network_boot_is_off_until_it_is_confirmed(started):
+    async with started() as parts:
         assert parts.config.server.public_url == "http://192.0.2.5:8080"
         assert not parts.config.pxe.enabled
         assert not parts.config.network_confirmed
         assert list(parts.server_types.current) == ["default"]
         await parts.settings.confirm_network(by="ann")
         wanted = await parts.settings.wait_until_due(lambda: "")
-    async with started(tmp_path) as parts:
+    async with started() as parts:
         assert parts.config == wanted
         assert (parts.config.pxe.interface, str(parts.config.pxe.subnet)) == ("eth7", "192.0.2.0/24")
         assert parts.config.pxe.enabled
         assert not parts.settings.pending
 
 
-def test_a_named_file_must_exist(tmp_path):
+def test_a_named_file_must_exist(started, tmp_path):
     with pytest.raises(ConfigError, match="cannot be read"):
         load_settings(tmp_path / "provisioning.yaml", {})
     (tmp_path / "provisioning.yaml").write_text("paths: {server_types: types.yaml}")
@@ -56,15 +35,15 @@ def test_a_named_file_must_exist(tmp_path):
         layers.open_server_types(load_settings(None, {"STATE_DIRECTORY": str(tmp_path)}))
 
 
-async def test_files_win(tmp_path):
-    async with started(tmp_path) as parts:
+async def test_files_win(started, tmp_path):
+    async with started() as parts:
         mine = {"install.domain": "a.example", "install.country": "at", "pxe.enabled": False}
         await parts.settings.change(mine, by="ann")
         assert parts.config.install.domain == "a.example"
     (tmp_path / "provisioning.yaml").write_text(
         "install: {domain: b.example}\npxe: {interface: eth7, subnet: 192.0.2.0/24}"
     )
-    async with started(tmp_path) as parts:
+    async with started() as parts:
         assert parts.config.pxe.enabled
         with pytest.raises(Invalid, match=r"is set by .*provisioning.yaml:1"):
             await parts.settings.change({"install.domain": "c.example"}, by="ann")
@@ -74,11 +53,11 @@ async def test_files_win(tmp_path):
         assert (install.domain, install.country, install.keyboard) == ("b.example", "at", "de")
 
 
-async def test_the_root_password_is_hashed_and_sealed(tmp_path):
-    async with started(tmp_path) as parts:
+async def test_the_root_password_is_hashed_and_sealed(started, tmp_path):
+    async with started() as parts:
         assert parts.config.credentials.root_password_hash is None
         await parts.settings.set_root_password(Secret("correct horse"), by="ann")
-    async with started(tmp_path) as parts:
+    async with started() as parts:
         hashed = parts.config.credentials.root_password_hash.reveal()
     _, _, rounds, salt, digest = hashed.split("$")
     assert sha512_crypt(b"correct horse", salt, int(rounds.removeprefix("rounds="))) == hashed

@@ -65,6 +65,7 @@ BODIES = {
     "/api/hosts/{host_id}/protection": {"reason": "it has the photos"},
     "/api/images/uploads": {"name": "pve.iso", "size": 1_000_000},
     "/api/logins": {"name": "anna@laptop"},
+    "/api/settings/root-password": {"password": "correct horse"},
     "/api/tokens": {"name": "ci"},
 }
 """Valid ones where random texts are not."""

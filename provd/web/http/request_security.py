@@ -58,7 +58,8 @@ HEADERS = {
 MISDIRECTED = """\
 421 Misdirected Request
 
-provd does not accept this host name. Add it to server.allowed_hosts, or use provd's IP address.
+provd does not accept this host name. Open provd by its IP address, and add the name on the page Settings
+(server.allowed_hosts).
 """
 TOO_MANY = """\
 429 Too Many Requests
@@ -131,12 +132,15 @@ ROUTES = (
         read=Role.ADMIN,
         write=Role.ADMIN,
     ),
+    RouteClass(
+        r"/api/settings(/.+)?", Plane.OPERATOR, 256 * KIB, Body.JSON, read=Role.ADMIN, write=Role.ADMIN
+    ),
     RouteClass(r"/api/docs", Plane.OPERATOR, 0, page=True),
     RouteClass(r"/api/operations/{}/old-settings", Plane.OPERATOR, 0, read=Role.ADMIN),
     RouteClass(r"/api/hosts/apply", Plane.OPERATOR, 1024 * KIB, Body.JSON),
     RouteClass(r"/api/.+", Plane.OPERATOR, 64 * KIB, Body.JSON),
     RouteClass(r"/events|/metrics", Plane.OPERATOR, 0),
-    RouteClass(r"/access", Plane.OPERATOR, 0, read=Role.ADMIN, page=True),
+    RouteClass(r"/access|/settings", Plane.OPERATOR, 0, read=Role.ADMIN, page=True),
     RouteClass(
         r"/|/hosts/.+|/ops/.+|/images|/doctor|/cluster|/security",
         Plane.OPERATOR,

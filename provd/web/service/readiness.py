@@ -29,6 +29,7 @@ from provd.domain.text.wording import duration
 from provd.images.files import IMPORT_AGAIN
 from provd.images.signed_loaders import SHIM
 from provd.netboot.shim_authorities import describe_authorities
+from provd.settings import review
 from provd.store import activity, hosts, images, inventory_outbox
 from provd.store.database import now
 from provd.web.daemon_parts import Parts
@@ -42,6 +43,8 @@ PAGES: Mapping[str, str] = {
     "Image": "/images",
     "Cluster": "/cluster",
     "Notifications": "/doctor",
+    "Root password": "/settings#root-password",
+    "Server types": "/settings#server-types",
 }
 """Where to find out more."""
 
@@ -82,7 +85,12 @@ def readiness_view(parts: Parts) -> ReadinessView:
 
 
 def readiness_check_view(check: Check) -> ReadinessCheckView:
-    return {**check_view(check), "href": PAGES.get(check.name, "")}
+    href = "/settings#network" if check == review.unconfirmed_network() else PAGES.get(check.name, "")
+    return {**check_view(check), "href": href}
+
+
+def network(parts: Parts) -> Check:
+    return interface(parts) if parts.config.network_confirmed else review.unconfirmed_network()
 
 
 def interface(parts: Parts) -> Check:
@@ -161,7 +169,9 @@ def server_types(parts: Parts) -> Check:
     if parts.server_types.problem:
         return blocked("Server types", f"{path} has an error.", advice="See the top of this page.")
     if not parts.server_types.current:
-        return blocked("Server types", "None defined yet.", advice=f"Add one to {path}.")
+        return blocked(
+            "Server types", "None defined yet.", advice=f"Add one on the page Settings, or to {path}."
+        )
     return ok("Server types", f"{', '.join(sorted(parts.server_types.current))}.")
 
 
@@ -203,7 +213,7 @@ def notifications(parts: Parts) -> Check:
 
 def credentials(parts: Parts) -> Check:
     if not parts.cluster_access.exists:
-        return ok("Credentials", "New hosts get the password in credentials.root_password_hash.")
+        return ok("Credentials", "Not used: there is no cluster.")
     known = [
         name
         for name, there in (
@@ -220,6 +230,14 @@ def credentials(parts: Parts) -> Check:
             "credentials in provisioning.yaml.",
         )
     return ok("Credentials", f"For the cluster: {', '.join(known)}.")
+
+
+def root_password(parts: Parts) -> Check:
+    return review.root_password(parts.config.credentials.root_password_hash is not None)
+
+
+def example_values(parts: Parts) -> Check:
+    return review.example_values(parts.config, parts.server_types)
 
 
 def machines(parts: Parts) -> Check:
@@ -274,7 +292,7 @@ HEALTH: tuple[Callable[[Parts], Check], ...] = (database, disk, clock, interface
 """These are OK in a new installation."""
 
 CHECKS: tuple[Callable[[Parts], Check], ...] = (
-    *HEALTH,
+    *(network if check is interface else check for check in HEALTH),
     ports,
     loaders,
     secure_boot,
@@ -284,6 +302,8 @@ CHECKS: tuple[Callable[[Parts], Check], ...] = (
     inventory,
     notifications,
     credentials,
+    root_password,
+    example_values,
     sealing_key,
     machines,
 )

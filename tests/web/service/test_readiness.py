@@ -56,6 +56,8 @@ async def test_a_new_installation(parts: Parts) -> None:
         "Inventory": "ok",
         "Notifications": "ok",
         "Credentials": "ok",
+        "Root password": "ok",
+        "Example values": "ok",
         "Sealing key": "ok",
         "Machines": "warning",
     }

@@ -1,0 +1,91 @@
+"""The API of the stored settings."""
+
+from collections.abc import Mapping
+from typing import Annotated
+
+from attrs import frozen
+from quart import Blueprint, Response, g
+
+from provd.domain.text.secrets import Secret
+from provd.settings import keys
+from provd.settings.export import ConfigFile, export
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Media, endpoint
+from provd.web.settings.views import SettingsView, settings_view
+
+
+@frozen(kw_only=True)
+class SettingsRequest:
+    """PATCH /api/settings"""
+
+    settings: Mapping[str, object]
+    """By key, such as `install.domain`. Null removes a value; `***` keeps a secret."""
+
+
+@frozen(kw_only=True)
+class NetworkRequest:
+    """POST /api/settings/network"""
+
+    interface: str | None = None
+    subnet: str | None = None
+    public_url: str | None = None
+
+
+@frozen(kw_only=True)
+class RootPasswordRequest:
+    """PUT /api/settings/root-password"""
+
+    password: Secret
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("settings", __name__, url_prefix="/api/settings")
+
+    @api.get("")
+    @endpoint
+    async def show_settings() -> SettingsView:
+        """Show the settings, and where each value comes from."""
+        return settings_view(parts)
+
+    @api.patch("")
+    @endpoint
+    async def change_settings(body: SettingsRequest) -> SettingsView:
+        """Change settings: all of them or none.
+
+        The values are those of provisioning.yaml and server-types.yaml. A key that a file sets is refused.
+        """
+        await parts.settings.change(body.settings, by=g.actor)
+        return settings_view(parts)
+
+    @api.post("/network")
+    @endpoint
+    async def confirm_network(body: NetworkRequest) -> SettingsView:
+        """Confirm the network, and start to answer network boot requests.
+
+        provd's proposal fills in what is not given.
+        """
+        chosen = {
+            "pxe.interface": body.interface,
+            "pxe.subnet": body.subnet,
+            keys.PUBLIC_URL: body.public_url,
+        }
+        await parts.settings.confirm_network(chosen, by=g.actor)
+        return settings_view(parts)
+
+    @api.put("/root-password")
+    @endpoint
+    async def set_root_password(body: RootPasswordRequest) -> None:
+        """Set the root password of new hosts. provd stores only its hash."""
+        await parts.settings.set_root_password(body.password, by=g.actor)
+
+    @api.get("/export")
+    @endpoint
+    async def export_settings(
+        *, file: ConfigFile = ConfigFile.PROVISIONING
+    ) -> Annotated[Response, Media("text/plain")]:
+        """Download the stored settings as a configuration file, without secrets."""
+        response = Response(export(parts.settings.stored, file), content_type="text/plain; charset=utf-8")
+        response.headers["Content-Disposition"] = f'attachment; filename="{file}"'
+        return response
+
+    return api

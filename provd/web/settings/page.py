@@ -1,0 +1,75 @@
+"""The page Settings."""
+
+from collections.abc import Mapping
+from typing import Any, Literal, get_args, get_origin
+
+import attrs
+from quart import Blueprint, Response
+
+from provd.config.provisioning import Unknown
+from provd.domain.checks import Result, check_view
+from provd.domain.installation.install_plan import KEYBOARDS, RAIDS
+from provd.domain.installation.products import Product
+from provd.domain.installation.timezones import TIMEZONES
+from provd.domain.machines.power import HostPowerDriver
+from provd.domain.notifications import Topic
+from provd.domain.text.input_parser import is_list
+from provd.settings import keys, review
+from provd.web.daemon_parts import Parts
+from provd.web.rendering import Pages
+from provd.web.service.notifications import targets_view
+from provd.web.settings.views import settings_view
+
+CHOICES: Mapping[str, list[str]] = {
+    "keyboard": sorted(KEYBOARDS),
+    "timezone": sorted(TIMEZONES),
+    "filesystem": list(RAIDS),
+    "raid": sorted({level for levels in RAIDS.values() for level in levels}),
+    "unknown": list(Unknown),
+    "events": list(Topic),
+}
+
+
+def blueprint(parts: Parts, pages: Pages) -> Blueprint:
+    routes = Blueprint("settings_page", __name__)
+
+    @routes.get("/settings")
+    async def show_page() -> Response:
+        page = pages.open("settings/settings.html")
+        view = settings_view(parts)
+        by_key = {one["key"]: one for one in view["settings"]}
+        checks = (
+            review.example_values(parts.config, parts.server_types),
+            parts.store.read_cached(parts.sealed_values.check),
+        )
+        return page.draw(
+            view=view,
+            settings=by_key,
+            types=keys.named(by_key, keys.SERVER_TYPES),
+            targets=keys.named(by_key, keys.NOTIFY),
+            deliveries={one["name"]: one for one in targets_view(parts.notifier)},
+            checks=[check_view(check) for check in checks if check.result is not Result.OK],
+            member=parts.cluster_access.section.existing_node,
+            state_dir=parts.config.paths.state_dir,
+            choices=CHOICES,
+            products=[(product.value, product.label) for product in Product],
+            drivers=dict(map(driver_fields, get_args(HostPowerDriver))),
+        )
+
+    return routes
+
+
+def driver_fields(driver: type[Any]) -> tuple[str, list[dict[str, object]]]:
+    """The name of a power driver, and the inputs for its settings."""
+    fields = attrs.fields_dict(driver)
+    return str(fields["driver"].default), [
+        {
+            "name": name,
+            "kind": "checkbox" if field.type is bool else "words" if is_list(field.type) else "text",
+            "options": get_args(field.type) if get_origin(field.type) is Literal else (),
+            "required": field.default is attrs.NOTHING,
+            "default": field.default if isinstance(field.default, str | int) else "",
+        }
+        for name, field in fields.items()
+        if name not in ("driver", "password", "password_file")
+    ]

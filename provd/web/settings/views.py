@@ -1,0 +1,92 @@
+"""The settings as the API shows them: with the origin of each value, and without secrets."""
+
+from collections.abc import Mapping, Sequence
+from functools import reduce
+from typing import Literal, TypedDict
+
+from provd.config.provisioning import show_value
+from provd.settings import keys
+from provd.settings.own_address import own_addresses, url_at
+from provd.settings.sealing import masked
+from provd.web.daemon_parts import Parts
+from provd.web.service.running import what_runs
+
+
+class SettingView(TypedDict):
+    key: str
+    value: object
+    """Each secret is `***`. Of a server type or notification target in a file, it is a summary."""
+    source: Literal["file", "stored", "default"]
+    file: str
+    """The file that sets it, so that it cannot be changed here. Empty: there is none."""
+
+
+class OwnAddressView(TypedDict):
+    interface: str
+    subnet: str
+    public_url: str
+
+
+class SettingsView(TypedDict):
+    settings: Sequence[SettingView]
+    network_confirmed: bool
+    """False: provd answers no DHCP request, because nobody has decided about network boot."""
+    proposal: Mapping[str, str]
+    """What provd proposes for the network, by key."""
+    addresses: Sequence[OwnAddressView]
+    """Those of provd's machine, the most likely one first."""
+    pending: Sequence[str]
+    """The saved keys that apply as soon as nothing is running."""
+    waiting_for: str
+    """What is running, if keys are pending."""
+
+
+def settings_view(parts: Parts) -> SettingsView:
+    settings, config = parts.settings, parts.settings.wanted
+    names = [
+        *keys.KEYS,
+        *(f"{keys.SERVER_TYPES}.{key}" for key in parts.server_types.current),
+        *(f"{keys.NOTIFY}.{name}" for name in config.notify),
+    ]
+    waiting_for = what_runs(parts) if settings.pending else ""
+    return {
+        "settings": [setting_view(parts, key) for key in names],
+        "network_confirmed": config.network_confirmed,
+        "proposal": settings.proposed_network(),
+        "addresses": [
+            {
+                "interface": own.interface,
+                "subnet": str(own.address.network),
+                "public_url": url_at(config, own),
+            }
+            for own in own_addresses()
+        ],
+        "pending": settings.pending if waiting_for else [],
+        "waiting_for": waiting_for,
+    }
+
+
+def setting_view(parts: Parts, key: str) -> SettingView:
+    file, stored = parts.settings.file_of(key), parts.settings.stored
+    if keys.is_named(key):
+        value = _summary(parts, key) if file else masked(key, stored[key])
+    else:
+        value = show_value(None, None, reduce(getattr, keys.path_of(key), parts.settings.wanted))
+    source: Literal["file", "stored", "default"] = (
+        "file" if file else "stored" if key in stored else "default"
+    )
+    return {"key": key, "value": value, "source": source, "file": file}
+
+
+def _summary(parts: Parts, key: str) -> dict[str, object]:
+    """Commands and URLs in a file can have secrets that provd cannot recognize."""
+    section, name = keys.path_of(key)
+    if section == keys.NOTIFY:
+        return {"events": list(parts.config.notify[name].events)}
+    one = parts.server_types.current[name]
+    return {
+        "display_name": one.display_name,
+        "boot_disk": one.boot_disk,
+        "hostname_prefix": one.hostname_prefix,
+        "power": [{"driver": driver.driver} for driver in one.power],
+    }
