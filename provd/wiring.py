@@ -337,6 +337,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     loaders=boot.loaders if config.pxe.enabled else None,
                     power=power,
                     loader_url=lambda: f"{boot.base_url(config.server)}/boot" if boot.address else "",
+                    cluster=lambda: connection.confirmed_section,
                 ),
                 loop_delay=LoopDelay(),
                 notifier=notifier,

@@ -12,7 +12,8 @@ import trio
 
 from deploy.lab import homelab
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.machines import ALL_MEMBERS, BARE
+from deploy.lab.machines import ALL_MEMBERS, BARE, UNKNOWN
+from deploy.lab.new_installation import as_new_installation
 from deploy.lab.operator import wait_for_rebuilds
 
 READY_SECONDS = 60.0
@@ -26,6 +27,7 @@ def main() -> int:
     prepare.add_argument("directory", type=Path)
     prepare.add_argument("--port", type=int, required=True, help="port of provd on 127.0.0.1")
     prepare.add_argument("--bare", action="store_true", help="no cluster, and machines without a system")
+    prepare.add_argument("--connect", action="store_true", help="provd knows neither cluster nor machines")
     run = commands.add_parser("run", help="run a lab until interrupted")
     run.add_argument("directory", type=Path)
     run.add_argument("--pace", type=float, default=1.2, help="duration of each simulated step in seconds")
@@ -35,12 +37,19 @@ def main() -> int:
     arguments = parser.parse_args()
     try:
         if arguments.command == "prepare":
-            specs = BARE if arguments.bare else ALL_MEMBERS
+            specs = BARE if arguments.bare else UNKNOWN if arguments.connect else ALL_MEMBERS
             made = homelab.prepare(
-                arguments.directory, port=arguments.port, members=0, specs=specs, own_images=True
+                arguments.directory,
+                port=arguments.port,
+                members=0,
+                specs=specs,
+                trusted=not arguments.connect,
+                own_images=True,
             )
             if not arguments.bare:
                 homelab.add_life(Cluster.open(made.cluster_dir))
+            if arguments.connect:
+                as_new_installation(made)
             print(f"created the lab; configuration for provd: {made.configuration}")
         elif arguments.command == "ready":
             trio.run(_ready, homelab.Lab.open(arguments.directory))

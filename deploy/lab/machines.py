@@ -37,3 +37,6 @@ ALL_MEMBERS = (
 
 BARE = tuple(evolve(machine, register=True, hostname=None) for machine in MACHINES)
 """The same machines without a system, for a lab without a cluster."""
+
+UNKNOWN = tuple(evolve(one, register=False) for one in ALL_MEMBERS if one.hostname or not one.register)
+"""A cluster and one new machine, none of which provd knows."""

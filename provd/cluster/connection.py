@@ -96,6 +96,13 @@ class ClusterConnection:
     def section(self) -> ProxmoxSection:
         return self._access.section
 
+    @property
+    def confirmed_section(self) -> ProxmoxSection:
+        """With the certificate that the cluster has last listed for the configured member."""
+        section = self.section
+        known = (one.fingerprint for one in self.remembered() if one.address == str(section.existing_node))
+        return evolve(section, join_fingerprint=next(known, section.join_fingerprint))
+
     async def member(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> Member:
         """An online member that is not in `avoid`, if possible one with quorum.
 
@@ -175,7 +182,7 @@ class ClusterConnection:
                     answered = True
             except CertificateChanged as exc:
                 changed.append((candidate, exc))
-                failures.append(_outdated(str(candidate), exc) if candidate.configured else exc)
+                failures.append(self._explain(candidate, exc))
                 continue
             except ClusterFailed as exc:
                 failures.append(exc)
@@ -201,6 +208,15 @@ class ClusterConnection:
         if second_best is not None:
             return second_best
         raise _nobody(failures, avoid)
+
+    def _explain(self, candidate: Candidate, exc: CertificateChanged) -> ClusterFailed:
+        if not candidate.configured:
+            return exc
+        if self._access.created is None:
+            return _outdated(str(candidate), exc)
+        return ClusterFailed(
+            f"{exc}. If no other member confirms it, disconnect and connect the cluster again"
+        )
 
     async def _ask(self, candidate: Candidate, login: Secret | ApiToken) -> tuple[Member, ClusterStatus]:
         """With its last login, if the member still accepts it."""
@@ -242,7 +258,7 @@ class ClusterConnection:
         """The configured member first, then the known ones, without duplicates."""
         address = self.section.existing_node
         if address is None:
-            raise ClusterFailed("there is no cluster: proxmox.existing_node is not set")
+            raise ClusterFailed("there is no cluster: connect or create one")
         others = self.remembered()
         name = next((one.name for one in others if one.address == str(address)), "")
         first = Candidate(name, str(address), self.section.join_fingerprint, configured=True)
@@ -288,7 +304,7 @@ class ClusterConnection:
             await self._store.write(write)
 
     def _new_identity(self, seen: Sequence[RememberedMember], served_by: Member) -> RememberedMember | None:
-        """The member that identifies a cluster that provd created, if the former one has changed or left.
+        """The member that identifies a created or connected cluster, if the former one has changed or left.
 
         For other clusters, the administrator has to change the configuration.
         """
@@ -315,17 +331,17 @@ class ClusterConnection:
             self._warned[key] = now()
             if candidate.configured and key in confirmed:
                 message = (
-                    f"{candidate} has a new certificate, which the cluster confirms: set "
-                    f"proxmox.join_fingerprint to {exc.actual}"
+                    f"{candidate} has a new certificate, which the cluster confirms. provd now "
+                    f"accepts {exc.actual}"
                 )
             else:
-                reason = _outdated(str(candidate), exc) if candidate.configured else exc
+                reason = self._explain(candidate, exc)
                 message = f"{reason}; using {served_by.node_name} instead"
             await self._fleet.note(
                 NewActivity(
                     event=Event.CLUSTER_CERTIFICATE_CHANGED,
                     message=message,
-                    level=Level.WARNING,
+                    level=Level.INFO if candidate.configured and key in confirmed else Level.WARNING,
                 )
             )
 

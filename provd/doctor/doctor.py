@@ -7,9 +7,9 @@ from ipaddress import IPv4Address, IPv4Network
 from urllib.parse import urlsplit
 
 import trio
-from attrs import frozen
+from attrs import evolve, frozen
 
-from provd.config.provisioning import Config
+from provd.config.provisioning import Config, ProxmoxSection
 from provd.doctor.checks import REMOTE, examine, in_thread, own_address
 from provd.doctor.power import check_power
 from provd.doctor.router_snippets import BootServer, Snippet, snippets
@@ -43,7 +43,10 @@ class Report:
 
 
 class Doctor:
-    """`loader_url` returns the folder of the loaders for UEFI HTTP boot; empty: there is none."""
+    """`loader_url` returns the folder of the loaders for UEFI HTTP boot; empty: there is none.
+
+    `cluster` returns the member that provd uses, which need not be in the configuration.
+    """
 
     def __init__(
         self,
@@ -54,7 +57,9 @@ class Doctor:
         loaders: Loaders | None = None,
         loader_url: Callable[[], str] = str,
         power: PowerControl | None = None,
+        cluster: Callable[[], ProxmoxSection] | None = None,
     ) -> None:
+        self._cluster = cluster
         self.last: Report | None = None
         self.busy = False
         self._config = config
@@ -75,8 +80,9 @@ class Doctor:
             raise TooSoon(wait)
         self.busy = True
         try:
+            config = evolve(self._config, proxmox=self._cluster()) if self._cluster else self._config
             checks = await examine(
-                self._config, self._environ, images=self._images, in_daemon=True, more=self._more
+                config, self._environ, images=self._images, in_daemon=True, more=self._more
             )
             self.last = Report(datetime.now(UTC), checks)
             return self.last

@@ -3,6 +3,7 @@
 import { call, post } from "../common/api.js";
 import { attempt, say } from "../common/attempt.js";
 import { showSelection, wireBulk } from "./bulk.js";
+import { addMachine } from "./first-steps.js";
 import { openDialog, wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
@@ -79,7 +80,13 @@ async function setIgnored(mac, method) {
   }
 }
 
+async function add(mac) {
+  await attempt(() => addMachine(mac, main.querySelector(`[data-mac="${mac}"] select`)?.value));
+  byId("told").scrollIntoView({ block: "center" });
+}
+
 const ACTIONS = {
+  add: ({ mac }) => add(mac),
   register: ({ mac, label }) => openRegister(mac ?? "", label ?? ""),
   ignore: ({ mac }) => setIgnored(mac, "POST"),
   show: ({ mac }) => setIgnored(mac, "DELETE"),

@@ -137,11 +137,12 @@ def test_the_introduction(lab: Homelab, page: Page) -> None:
     with never_loaded_again(page):
         lab.boot(STRANGER)
         expect(check(page, "Machines")).to_contain_text("1 ")
-        page.locator("#empty").get_by_role("button", name="Use the form").click()
+        expect(page.locator("#first-steps").get_by_role("link", name="Import the members")).to_be_visible()
+        page.get_by_role("button", name="Register a host").click()
         expect(page.get_by_role("dialog", name="Register a host")).to_be_visible()
         page.keyboard.press("Escape")
         lab.register(lab.machine())
-        expect(page.locator("#empty")).to_be_hidden()
+        expect(page.locator("#first-steps")).to_be_hidden()
         expect(check(page, "Machines")).to_have_attribute("data-result", "ok")
 
 

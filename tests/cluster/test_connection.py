@@ -145,7 +145,7 @@ async def test_without_a_cluster(tmp_path: Path) -> None:
     """No request is sent. The error names the missing key."""
     async with open_lab(tmp_path, size=1) as lab:
         alone = lab.open_link(existing_node=None, join_fingerprint="")
-        with pytest.raises(ClusterFailed, match=r"proxmox\.existing_node is not set"):
+        with pytest.raises(ClusterFailed, match=r"there is no cluster"):
             await alone.member(PASSWORD)
 
 
@@ -263,7 +263,7 @@ async def test_cannot_remove_a_member(tmp_path: Path) -> None:
 
 
 async def test_an_outdated_fingerprint_in_the_configuration(tmp_path: Path) -> None:
-    """Another member confirms the new certificate. One warning has the new value."""
+    """Another member confirms the new certificate. One log line has the new value."""
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
         with lab.cluster.edit() as state:
@@ -272,7 +272,8 @@ async def test_an_outdated_fingerprint_in_the_configuration(tmp_path: Path) -> N
         assert await lab.served_by() in ("pve2", "pve3")
         [warning] = lab.told()
         assert warning.startswith(f"pve1 ({NET}.1) has a new certificate, which the cluster confirms")
-        assert warning.endswith(f"set proxmox.join_fingerprint to {new}")
+        assert warning.endswith(new)
+        assert lab.connection.confirmed_section.join_fingerprint == new
 
         assert lab.remembered()["pve1"] == (f"{NET}.1", new)
         await lab.served_by()

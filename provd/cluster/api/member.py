@@ -188,8 +188,8 @@ class Member:
         response = await self.send("GET", "/version")
         if response.status_code == 401:
             raise LoginRefused(
-                f"{self.name} rejected the API token {token.name}: correct credentials.cluster_token_file;"
-                " `pveum user token list` shows all tokens"
+                f"{self.name} rejected the API token {token.name}: disconnect and connect the cluster again,"
+                " or correct credentials.cluster_token_file; `pveum user token list` shows all tokens"
             )
         read_response(response, f"{self.name}/version")
 

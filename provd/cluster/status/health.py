@@ -12,6 +12,11 @@ from provd.domain.cluster.cluster import FIELDS, Cluster, Node, Survey
 EXPIRES_SOON = timedelta(days=28)
 """When to warn before a certificate ends. Proxmox VE renews its own two weeks before, ACME's a month."""
 
+CONNECT = (
+    "Remove proxmox.existing_node and join_fingerprint, restart provd, and run `provd cluster connect`, "
+    "which creates token and key."
+)
+
 
 @frozen(kw_only=True)
 class Access:
@@ -30,7 +35,7 @@ def judge(
 ) -> list[Check]:
     """`failure` says why there is no survey; empty if provd has no credentials for one."""
     if section.existing_node is None:
-        return [ok("cluster", "Not used: proxmox.existing_node is not set.")]
+        return [ok("cluster", "Not used: no cluster is connected.")]
     return [*judge_access(access), *judge_cluster(section, access, survey, failure, now)]
 
 
@@ -79,17 +84,14 @@ def judge_access(access: Access) -> Iterator[Check]:
             "access",
             "There is neither an API token nor the root password: provd cannot monitor the cluster, and asks "
             "for the password at each rebuild.",
-            advice="On a member, run `pveum user add provd@pve; pveum acl modify / --users provd@pve --roles "
-            "PVEAuditor; pveum user token add provd@pve reads --privsep 0`. Then set "
-            "credentials.cluster_token_file.",
+            advice=f"{CONNECT} Or set credentials.cluster_token_file: see the page cluster.md of the manual.",
         )
     if not access.key:
         yield warning(
             "SSH key",
             "There is no SSH key: provd cannot put members into HA maintenance, stop the old system of a "
             "rebuilt member from rejoining, or clean up after it.",
-            advice="Run `ssh-keygen -t ed25519 -N '' -C provd -f cluster-key` and add cluster-key.pub to "
-            "/etc/pve/priv/authorized_keys on a member. Then set credentials.cluster_ssh_key_file.",
+            advice=f"{CONNECT} Or set credentials.cluster_ssh_key_file.",
         )
 
 
@@ -179,11 +181,10 @@ def judge_configured(section: ProxmoxSection, survey: Survey, cluster: Cluster) 
             "members it remembers.",
         )
     elif node is not None and (current := served.get(node.name)) is not None and current != pinned:
-        yield warning(
+        yield ok(
             "proxmox.join_fingerprint",
-            f"{node.name} has a new certificate.",
+            f"{node.name} has a new certificate, which the cluster confirms. provd accepts it.",
             f"configured: {pinned}, current: {current}",
-            f"Set proxmox.join_fingerprint to {current}.",
         )
 
 
@@ -199,8 +200,7 @@ def judge_certificates(survey: Survey, now: datetime) -> Iterator[Check]:
         yield warning(
             "certificates",
             f"The certificate of {each.node} {expires} on {each.not_after:%Y-%m-%d}.",
-            advice=f"On {each.node}, run `pvecm updatecerts --force` or renew it with ACME. If "
-            "proxmox.join_fingerprint names this certificate, update it afterwards.",
+            advice=f"On {each.node}, run `pvecm updatecerts --force` or renew it with ACME.",
         )
 
 

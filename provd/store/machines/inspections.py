@@ -29,7 +29,8 @@ def get(db: Db, operation_id: OperationId) -> Inspection:
 
 def latest(db: Db, host_id: HostId) -> OperationId | None:
     row = db.execute(
-        "SELECT max(id) FROM inspections JOIN operations ON id = operation_id WHERE host_id = ?", (host_id,)
+        """SELECT max(id) FROM inspections CROSS JOIN operations ON id = operation_id
+            WHERE host_id = ?""",
     ).fetchone()
     return OperationId(row[0]) if row[0] is not None else None
 
@@ -40,3 +41,13 @@ def current(db: Db, host_id: HostId) -> tuple[Operation, Inspection] | None:
         if (inspection := find(db, operation.id)) is not None:
             return operation, inspection
     return None
+
+
+def open_hosts(db: Db) -> frozenset[HostId]:
+    """The hosts whose last operation is an inspection that runs or has succeeded."""
+    rows = db.execute(
+        """SELECT host_id FROM inspections CROSS JOIN operations AS o ON id = operation_id
+            WHERE coalesce(outcome, 'done') = 'done'
+              AND id = (SELECT max(id) FROM operations WHERE host_id = o.host_id)"""
+    )
+    return frozenset(HostId(row["host_id"]) for row in rows)

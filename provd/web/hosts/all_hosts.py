@@ -27,6 +27,7 @@ from provd.web.hosts.running_system import RunningSystem, running_system
 from provd.web.json_views import View, operation_view, rfc3339, server_type_view, sighting_view
 from provd.web.operations.wipe import certificates
 from provd.web.rendering import Pages, environment, group, respond, wants_fragment
+from provd.web.service.first_steps import guide_context
 from provd.web.service.readiness import readiness_view
 
 GROUPS = ("failed", "waiting", "working", "registered", "ready")
@@ -59,6 +60,8 @@ class Choice:
     sort: str = ""
     view: str = "tiles"
     page: int = 1
+    cluster: str = ""
+    """`new`: the reader wants to create one."""
 
     @classmethod
     def read(cls, args: MultiDict[str, str], remembered_view: str = "") -> "Choice":
@@ -74,6 +77,7 @@ class Choice:
             type=args.get("type", ""),
             sort=one_of("sort", tuple(SORTS), ""),
             view=one_of("view", VIEWS, view),
+            cluster=one_of("cluster", ("new",), ""),
             page=max(1, args.get("page", 1, type=int)),
         )
 
@@ -148,8 +152,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             ),
             products=tuple(Product),
             certificates=certificates(parts),
-            types_path=parts.config.paths.server_types,
-            dashboard_url=parts.config.dashboard_url,
+            guide=guide_context(parts, creates=choice.cluster == "new"),
             existing_node=parts.cluster_access.section.existing_node,
             takes_password=parts.cluster_access.exists and parts.passwords.configured is None,
             cluster=parts.cluster_monitor.trouble,

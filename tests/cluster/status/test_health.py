@@ -98,7 +98,7 @@ def test_an_offline_member() -> None:
     ("access", "check", "words"),
     [
         (evolve(EQUIPPED, token=""), "access", "cluster_token_file"),
-        (evolve(EQUIPPED, key=False), "SSH key", "ssh-keygen -t ed25519"),
+        (evolve(EQUIPPED, key=False), "SSH key", "provd cluster connect"),
     ],
 )
 def test_missing_credentials(access: Access, check: str, words: str) -> None:
@@ -150,10 +150,11 @@ def test_the_configuration_names_a_former_member() -> None:
     assert only(said(survey(moved, certificates=())), "proxmox.existing_node")
     away = survey(moved, certificates=()).with_back({"pve1"})
     assert "proxmox.existing_node" not in {each.name for each in said(away)}, "it is being rebuilt"
-    found = only(said(survey(cluster(), certificates=changed)), "proxmox.join_fingerprint")
+    checks = said(survey(cluster(), certificates=changed))
+    [found] = [each for each in checks if each.name == "proxmox.join_fingerprint"]
     assert PIN in found.evidence
     assert OTHER in found.evidence
-    assert OTHER in found.advice
+    assert (found.result, found.advice) == (Result.OK, "")
     inside = tuple(evolve(node, address=None, links={0: f"192.168.9.{node.nodeid}"}) for node in nodes(3))
     assert Result.WARNING not in {each.result for each in said(survey(evolve(cluster(), nodes=inside)))}
 

@@ -186,11 +186,11 @@ async def test_repeats_an_incomplete_check_soon(tmp_path: Path, monkeypatch: pyt
 
 
 async def test_without_credentials(tmp_path: Path) -> None:
-    """No request is sent. The report has the commands that create credentials."""
+    """No request is sent. The report has the command that creates credentials."""
     async with open_lab(tmp_path) as lab:
         look = await lab.open_watch(ClusterCredentials()).look()
         assert look.survey is None
-        assert "pveum user token add" in of(look, "access")[0].advice
+        assert "provd cluster connect" in of(look, "access")[0].advice
         assert lab.told() == []
 
 

@@ -129,7 +129,7 @@ async def test_the_configured_member_is_rebuilt(tmp_path: Path) -> None:
         for _ in range(2):  # one connection gets the certificate from before the join
             await world.call("POST", "/api/cluster")
         [warning] = world.rows("SELECT message FROM activity WHERE event = 'cluster.certificate_changed'")
-        assert warning[0].endswith(f"set proxmox.join_fingerprint to {world.cluster.fingerprint('pve3')}")
+        assert warning[0].endswith(world.cluster.fingerprint("pve3"))
 
 
 async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:

@@ -1,0 +1,16 @@
+"""A lab whose provd knows nothing yet, as after its installation."""
+
+import yaml
+
+from deploy.lab.homelab import Lab
+
+
+def as_new_installation(lab: Lab) -> None:
+    """Take cluster, credentials, server types and installer out of the configuration. The ports stay."""
+    document = yaml.safe_load(lab.configuration.read_text())
+    del document["credentials"]
+    for key in ("existing_node", "join_fingerprint", "installer_url"):
+        document["proxmox"].pop(key, None)
+    lab.configuration.write_text(yaml.safe_dump(document, sort_keys=False))
+    (lab.directory / "server-types.yaml").unlink()
+    lab.iso.unlink(missing_ok=True)

@@ -1,0 +1,115 @@
+"""What a new installation still lacks on the way to its first new node, in order."""
+
+from collections.abc import Mapping, Sequence
+from enum import StrEnum
+from typing import TypedDict
+
+from quart import Blueprint
+
+from provd.domain.lifecycle import State
+from provd.domain.operations import Kind
+from provd.images.jobs import JobKind
+from provd.operations.onboarding.server_type import default_server_type
+from provd.store import hosts, images, operations
+from provd.store.database import Db
+from provd.store.machines import inspections
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import endpoint
+
+LOOK_BACK = 50
+"""Operations. Whoever has started so many inspections needs no guide."""
+
+
+class FirstStep(StrEnum):
+    NETWORK = "network"
+    CLUSTER = "cluster"
+    ROOT_PASSWORD = "root_password"  # noqa: S105  # a name
+    IMAGE = "image"
+    MACHINE = "machine"
+
+
+STEPS: Mapping[FirstStep, tuple[str, str]] = {
+    FirstStep.NETWORK: ("Confirm the network", "provd settings confirm-network"),
+    FirstStep.CLUSTER: ("Connect your cluster, or create one", "provd cluster connect ADDRESS"),
+    FirstStep.ROOT_PASSWORD: ("Set the root password of new hosts", "provd settings root-password"),
+    FirstStep.IMAGE: ("Download the installer", "provd image download"),
+    FirstStep.MACHINE: ("Boot the new machine from the network", "provd host inspect MAC"),
+}
+
+
+class FirstStepView(TypedDict):
+    step: FirstStep
+    title: str
+    command: str
+    done: bool
+
+
+class FirstStepsView(TypedDict):
+    complete: bool
+    """provd can be used without a cluster, so that step does not count."""
+    steps: Sequence[FirstStepView]
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("first_steps", __name__)
+
+    @routes.get("/api/first-steps")
+    @endpoint
+    async def show_first_steps() -> FirstStepsView:
+        """Show what a new installation still needs, in order."""
+        return first_steps_view(parts)
+
+    return routes
+
+
+def first_steps_view(parts: Parts) -> FirstStepsView:
+    config, access = parts.config, parts.cluster_access
+    has_hosts = bool(parts.store.read_cached(hosts.everyone))
+    done = {
+        FirstStep.NETWORK: config.network_confirmed,
+        FirstStep.CLUSTER: has_hosts if access.exists else access.created is not None,
+        FirstStep.ROOT_PASSWORD: config.credentials.root_password_hash is not None,
+        FirstStep.IMAGE: bool(config.proxmox.installer_url or parts.store.read_cached(images.everything)),
+        FirstStep.MACHINE: has_hosts and parts.store.read_cached(_is_in_use),
+    }
+    return {
+        "complete": all(is_done for step, is_done in done.items() if step is not FirstStep.CLUSTER),
+        "steps": [
+            {"step": step, "title": title, "command": command, "done": done[step]}
+            for step, (title, command) in STEPS.items()
+        ],
+    }
+
+
+def _is_in_use(db: Db) -> bool:
+    """Whether somebody has done more than to import members and to inspect machines."""
+    latest = operations.latest(db, LOOK_BACK)
+    if len(latest) == LOOK_BACK or any(one.kind is not Kind.INSPECTION for one in latest):
+        return True
+    return any(
+        host.state is State.REGISTERED and inspections.latest(db, host.id) is None
+        for host in hosts.everyone(db)
+    )
+
+
+def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
+    """For `hosts/overview/first-steps.html`. `creates`: the reader wants a new cluster."""
+    view, access = first_steps_view(parts), parts.cluster_access
+    waiting = [one["step"] for one in view["steps"] if not one["done"]]
+    if (creates or parts.store.read_cached(hosts.everyone)) and not access.exists:
+        waiting = [step for step in waiting if step is not FirstStep.CLUSTER]
+    downloads = (job for job in parts.image_jobs.everything() if job.kind is JobKind.DOWNLOAD)
+    return {
+        "steps": () if view["complete"] else view["steps"],
+        "next": next(iter(waiting), None),
+        "has_cluster": access.exists,
+        "joins": access.exists or access.created is not None,
+        "network": {} if parts.config.network_confirmed else parts.settings.proposed_network(),
+        "download": max(downloads, key=lambda job: job.id, default=None),
+        "server_type": default_server_type(parts.server_types),
+        "inspected": [
+            host
+            for host in parts.store.read_cached(hosts.everyone)
+            if host.id in parts.store.read_cached(inspections.open_hosts)
+        ],
+    }

@@ -1,0 +1,72 @@
+"""The way of a new user from an empty provd to the first new node. It needs only a page that is signed in."""
+
+import re
+from collections.abc import Callable
+
+from playwright.sync_api import Page, expect
+
+ROOT_PASSWORD = "a-new-root-password"
+
+
+def connect_cluster(page: Page, address: str, password: str, look: Callable[[str], None]) -> str:
+    """Returns the fingerprint that was shown."""
+    page.get_by_role("link", name="Connect your cluster").click()
+    page.get_by_label("Address of any member").fill(address)
+    look("connect")
+    page.get_by_role("button", name="Continue").click()
+    dialog = page.get_by_role("dialog")
+    dialog.get_by_label("Password of root@pam").fill(password)
+    fingerprint = page.locator("#connect-fingerprint").inner_text()
+    look("fingerprint")
+    dialog.get_by_role("button", name="Connect").click()
+    expect(page.locator("#step-cluster[data-done]")).to_be_visible()
+    return fingerprint
+
+
+def walk(
+    page: Page,
+    *,
+    address: str,
+    password: str,
+    boot_new_pc: Callable[[], None],
+    look: Callable[[str], None] = lambda _: None,
+) -> tuple[str, str]:
+    """Returns the name of the new node, and the fingerprint that was shown.
+
+    `page` shows the first page. `boot_new_pc` starts the machine from the network, and is called twice: for
+    its discovery, and for its inspection. `look` is called with a name for each picture on the way.
+    """
+    guide = page.locator("#first-steps")
+    expect(guide).to_be_visible()
+    look("first-steps")
+    if page.locator("#first-network-form").count():
+        guide.get_by_role("button", name="Confirm").click()
+    fingerprint = connect_cluster(page, address, password, look)
+    expect(page.locator("#hosts [data-word='ready']").first).to_be_visible()
+    look("members")
+
+    guide.get_by_label("Root password of new hosts").fill(ROOT_PASSWORD)
+    guide.get_by_label("Repeat it").fill(ROOT_PASSWORD)
+    guide.get_by_role("button", name="Save").click()
+    guide.get_by_role("button", name="Download").click()
+    expect(page.locator("#step-image[data-done]")).to_be_visible()
+
+    boot_new_pc()
+    add = page.get_by_role("button", name="Add to cluster")
+    expect(add).to_be_visible()
+    look("discovered")
+    add.click()
+    expect(page.locator("#cancel-inspection-form")).to_be_visible()
+    look("inspection")
+    boot_new_pc()
+
+    form = page.locator("#add-form")
+    expect(form.get_by_label("Address")).to_have_value(re.compile(r"[0-9.]+/[0-9]+"))
+    expect(form.get_by_role("radio", checked=True)).to_have_count(1)
+    name = form.get_by_label("Name", exact=True).input_value()
+    look("add")
+    form.get_by_role("button", name="Install").click()
+    expect(page.locator("#outcome [data-word='done']")).to_be_visible()
+    expect(page.get_by_role("link", name="Open in Proxmox")).to_be_visible()
+    look("done")
+    return name, fingerprint
