@@ -17,7 +17,7 @@ from typing import Any
 import httpx
 import trio
 import yaml
-from attrs import asdict, frozen
+from attrs import asdict, evolve, frozen
 from hypercorn.config import Config
 from hypercorn.trio import serve
 
@@ -27,7 +27,7 @@ from deploy.lab.cluster.state import Guest, HaResource, HaRule, Storage, Token
 from deploy.lab.installer_image import write_installer_iso, write_programs
 from deploy.lab.machine.existing_member import make_existing_member
 from deploy.lab.machine.faults import Faults
-from deploy.lab.machine.hardware import gpu_node, nuc
+from deploy.lab.machine.hardware import Hardware, gpu_node, nuc
 from deploy.lab.machine.machine import Machine
 from deploy.lab.machine.member import Member
 from deploy.lab.machines import MACHINES, LabMachine
@@ -105,7 +105,7 @@ class Lab:
         return self.directory / "programs"
 
     def machine(self, spec: LabMachine, *, pace: float, say: Callable[[str], None] | None) -> Machine:
-        parts = {"nuc": nuc, "gpu-node": gpu_node}[spec.server_type]
+        parts = {"nuc": nuc, "gpu-node": _tower}[spec.server_type]
         return Machine(
             mac=spec.mac,
             ip=spec.ip,
@@ -367,3 +367,10 @@ async def serve_files(
     config.errorlog = None
     config.accesslog = None
     await serve(app, config, task_status=task_status)
+
+
+def _tower(mac: str, ip: str) -> Hardware:
+    """Its disks have one size, so that the installer accepts any two of them as a ZFS mirror."""
+    found = gpu_node(mac, ip)
+    boot, *data = found.disks
+    return evolve(found, disks=(evolve(boot, size=data[0].size, model="Samsung SSD 990 PRO 4TB"), *data))
