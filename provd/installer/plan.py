@@ -41,6 +41,7 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         installer_arguments=server_type.installer_arguments,
         management_nic=server_type.management_nic,
         address=host.options.address,
+        was_member=host.layout is not None,
         root_password_hash=config.credentials.root_password_hash or Secret(""),
         root_ssh_keys=config.credentials.root_ssh_keys,
     )

@@ -249,3 +249,9 @@ def test_accepts_valid_addresses(cidr: str) -> None:
     """An address with a prefix length, and a gateway in the same network."""
     gateway = "192.0.2.5" if cidr.endswith("/31") else cidr.split("5/")[0] + "1"
     check_plan(evolve(PLAN, address=address(cidr, gateway)))
+
+
+def test_a_member_that_is_its_own_gateway_keeps_that():
+    check_plan(evolve(PLAN, address=address("192.0.2.5/24", "192.0.2.5"), was_member=True))
+    with pytest.raises(Invalid, match="not in the host's network"):
+        check_plan(evolve(PLAN, address=address("192.0.2.5/24", "192.0.3.1"), was_member=True))

@@ -174,7 +174,7 @@ def in_boot(hardware: Hardware, boot: int, seed: str) -> Hardware:
 
 def lease_of(ip: str) -> Lease:
     """A lease from a home router: an address, the router as gateway and DNS server, no host name."""
-    gateway = ip.rpartition(".")[0] + (".254" if ip.endswith(".1") else ".1")
+    gateway = ip.rpartition(".")[0] + ".1"
     return Lease(cidr=f"{ip}/24", gateway=gateway, dns=gateway)
 
 

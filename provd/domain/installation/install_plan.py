@@ -93,6 +93,8 @@ class InstallPlan:
     disk_options: DiskOptions | None = None
     installer_arguments: tuple[str, ...] = ()
     """For the kernel."""
+    was_member: bool = False
+    """provd has read its running system."""
 
     @property
     def fqdn(self) -> str:
@@ -206,7 +208,7 @@ def check_plan(plan: InstallPlan) -> None:
     if plan.filesystem == "btrfs" and plan.product is not Product.PVE:
         raise Invalid(f"{plan.product.label} does not support btrfs: use ext4, xfs or zfs", "filesystem")
     if plan.address is not None:
-        _check_address(plan.address)
+        _check_address(plan.address, was_member=plan.was_member)
     if len(plan.fqdn) > 253:
         raise Invalid(f"{plan.fqdn[:40]}… has {len(plan.fqdn)} characters; at most 253 are allowed", "domain")
 
@@ -240,14 +242,15 @@ def _check_disks(plan: InstallPlan) -> None:
         raise Invalid(f"raid10 needs an even number of disks, not {count}", "disks")
 
 
-def _check_address(address: StaticAddress) -> None:
+def _check_address(address: StaticAddress, *, was_member: bool) -> None:
     """The installer does not check this, and the host would be unreachable."""
     cidr, network = address.cidr, address.cidr.network
     if network.num_addresses == 1:
         raise Invalid(f"{cidr} has no prefix length: write it like {cidr.ip}/24", "address")
     if network.num_addresses > 2 and cidr.ip in (network.network_address, network.broadcast_address):
         raise Invalid(f"{cidr.ip} is the first or last address of {network}, not a host's", "address")
-    if address.gateway == cidr.ip:
+    # The installer insists on a gateway, so members in a network without a router often name themselves.
+    if address.gateway == cidr.ip and not was_member:
         raise Invalid(f"the gateway {address.gateway} is the host itself", "gateway")
     if address.gateway not in network:
         raise Invalid(f"the gateway {address.gateway} is not in the host's network {network}", "gateway")
