@@ -70,6 +70,7 @@ from provd.operations.registration import HostRegistry
 from provd.operations.renew_cluster import ClusterRenewer
 from provd.operations.runner import open_operations
 from provd.operations.sequence import Sequencer
+from provd.operations.start_update import UpdateStarter
 from provd.operations.start_wipe import WipeStarter
 from provd.operations.steps.context import Services
 from provd.operations.wipe import DiskWipe
@@ -79,6 +80,7 @@ from provd.preflight.last_check import LastCheck
 from provd.preflight.member_reader import MemberReader
 from provd.preflight.protection import Protection
 from provd.preflight.restoration import RestorationReader
+from provd.preflight.running_member import MemberChecks
 from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
 from provd.progress.boot_trail import BootTrail
@@ -94,6 +96,7 @@ from provd.store.reserve import free_reserve
 from provd.system.http_client import open_client
 from provd.system.keys import Seal, load_master_key
 from provd.system.loop_delay import LoopDelay
+from provd.updates.pending import PendingUpdates
 from provd.web.daemon_parts import Parts
 
 WRITE_SECONDS = 5.0
@@ -167,6 +170,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             members=member_machines,
             reader=MemberReader(admin, connection),
         )
+        pending_updates = PendingUpdates(fleet, admin, connection)
+        member_checks = MemberChecks(preflight, pending_updates)
         disk_wipe = DiskWipe(
             fleet=fleet, network_start=network_start, deadlines=deadlines, installer_access=installer_access
         )
@@ -187,6 +192,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 profiles=profiles,
                 old_system=old_system,
                 last_check=LastCheck(preflight),
+                member_checks=member_checks,
+                membership_lock=membership_lock,
                 disk_wipe=disk_wipe,
                 remove_from_inventory=partial(remove_from_inventory, config, environ),
             )
@@ -205,6 +212,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 operations=operations,
                 installer_access=installer_access,
             )
+            update_starter = UpdateStarter(member_checks, operations)
             tool_access = ToolAccess(config.server.image_url, image_jobs.library.tools, store, seal)
             tool_starter = ToolStarter(fleet, tool_access, power)
             decommission_starter = DecommissionStarter(
@@ -261,6 +269,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 operations=operations,
                 sequencer=sequencer,
                 rebuild_starter=rebuild_starter,
+                update_starter=update_starter,
+                pending_updates=pending_updates,
                 ready_marker=ReadyMarker(access=access, fleet=fleet, survey=connection.survey),
                 cluster_creator=creator,
                 cluster_connector=ClusterConnector(
@@ -280,7 +290,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 ),
                 cluster_renewer=ClusterRenewer(
                     fleet=fleet,
-                    starters={Kind.REBUILD: rebuild_starter},
+                    starters={Kind.REBUILD: rebuild_starter, Kind.UPDATE: update_starter},
                     passwords=passwords,
                     protection=protection,
                     survey=connection.survey,

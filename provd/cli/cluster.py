@@ -101,11 +101,11 @@ def renew(
 @output_option
 @click.pass_obj
 def renewal(client: Client, action: str, host: str | None, output: str) -> None:
-    """Show the renewal of the cluster, or change it.
+    """Show the renewal or update of the cluster, or change it.
 
     \b
-    pause   start no further rebuild
-    resume  continue, and rebuild hosts again whose rebuild failed
+    pause   start with no further host
+    resume  continue, and repeat what failed
     end     leave out all hosts that wait
     """
     if host is not None:

@@ -32,6 +32,7 @@ from provd.cli.settings import settings
 from provd.cli.setup import setup
 from provd.cli.status import status
 from provd.cli.system_disks import disks
+from provd.cli.updates import maintenance, update_cluster, update_host, updates
 from provd.cli.wipe import certificate, wipe
 from provd.deprecated import commands as deprecated_commands
 from provd.domain.errors import ConfigError, ProvdError, leaves_of
@@ -120,12 +121,14 @@ def man_page() -> None:
     click.echo(render(provd), nl=False)
 
 
-for command in (power, boot_once, trust_bmc, wipe, leftovers, repair):
+for command in (power, boot_once, trust_bmc, wipe, leftovers, repair, update_host, maintenance):
     host.add_command(command)
 for command in (inspect, install):
     host.add_command(command)
 for command in (connect, disconnect, import_members):
     cluster.add_command(command)
+cluster.add_command(update_cluster)
+cluster.add_command(updates)
 operation.add_command(certificate)
 operation.add_command(disks)
 

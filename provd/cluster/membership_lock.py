@@ -16,7 +16,7 @@ from provd.cluster.api.member import LoginRefused
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed
 from provd.domain.lifecycle import State
-from provd.domain.operations import Operation
+from provd.domain.operations import TRAITS, Operation
 from provd.domain.text.wording import duration
 from provd.store import operations
 from provd.store.cluster import departures
@@ -113,4 +113,7 @@ class MembershipLock:
         """What the operation that holds the lock does, and since when."""
         holder = self._fleet.store.read(lambda db: operations.get(db, lock_holder.operation_id))
         joins = holder.host_id is not None and self._fleet.host(holder.host_id).state is State.JOINING
-        return f"{lock_holder.hostname} is {'joining' if joins else 'leaving the cluster'}", lock_holder.since
+        return (
+            f"{lock_holder.hostname} is {'joining' if joins else TRAITS[holder.kind].locks}",
+            lock_holder.since,
+        )

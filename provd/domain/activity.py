@@ -163,6 +163,17 @@ class Event(StrEnum):
     """provd's temporary SSH key is no longer on the host."""
     KEY_REMAINS = "key.remains"
 
+    # Updates, and maintenance for work on the hardware
+    UPDATE_STARTED = "update.started"
+    UPDATE_OUTPUT = "update.output"
+    """A line that apt has printed."""
+    UPDATE_NOTE = "update.note"
+    """A warning, a configuration file that was kept, or a restart that is still due."""
+    UPDATE_VERIFIED = "update.verified"
+    """The member is online, and its services run."""
+    MAINTENANCE_REQUESTED = "maintenance.requested"
+    MAINTENANCE_END_REQUESTED = "maintenance.end_requested"
+
     # A member leaves the cluster
     MAINTENANCE_STARTED = "maintenance.started"
     MAINTENANCE_PROGRESS = "maintenance.progress"

@@ -164,6 +164,10 @@ class ProfileFailed(OutsideFailed):
     """A step of a host's profile failed. The host works without it."""
 
 
+class UpdateFailed(OutsideFailed):
+    """The updates of a member were refused or not installed, or it could not restart."""
+
+
 class Incomplete(OutsideFailed):
     """A step failed and has logged why. The operation continues, and the step can be repeated later."""
 

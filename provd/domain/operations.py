@@ -35,6 +35,12 @@ class Kind(StrEnum):
     """Reads the hardware and disks of a machine with the live system."""
     REPAIR = "repair"
     """Repeats the steps that resolve what earlier operations have left behind."""
+    UPDATE = "update"
+    """Installs the updates of a running member, and restarts it if they need that."""
+    MAINTENANCE = "maintenance"
+    """Empties a member for work on its hardware."""
+    RETURN = "return"
+    """Ends that maintenance."""
 
 
 @frozen(kw_only=True)
@@ -52,6 +58,8 @@ class Traits:
     again_label: str
     states: Sequence[State] = ()
     """Those that it leads its host through."""
+    locks: str = "leaving the cluster"
+    """What its host does while it holds the membership lock and does not join."""
 
 
 _REBUILD = Traits(
@@ -109,6 +117,28 @@ TRAITS: Mapping[Kind, Traits] = {
         again="leftovers",
         again_label="Repair again",
     ),
+    Kind.UPDATE: Traits(
+        done="{host} was updated",
+        running="The host stays a member of the cluster. It only restarts if its updates need that.",
+        stopped="{host} stays a member of the cluster. Updates that were installed stay.",
+        again="update",
+        again_label="Update again",
+        locks="being updated",
+    ),
+    Kind.MAINTENANCE: Traits(
+        done="{host} is in maintenance",
+        running="Its guests move to other members. Do not switch it off yet.",
+        stopped="{host} is not in maintenance. Its page lists the guests that have moved.",
+        again="maintenance",
+        again_label="Start maintenance again",
+    ),
+    Kind.RETURN: Traits(
+        done="{host} is back in service",
+        running="provd verifies the host, and brings its guests back.",
+        stopped="{host} stays a member of the cluster. Its page lists what is left.",
+        again="leftovers",
+        again_label="See what is left",
+    ),
 }
 
 BUILDS = frozenset(kind for kind, traits in TRAITS.items() if State.JOINING in traits.states)
@@ -159,6 +189,8 @@ class OperationOptions:
     """The cluster has one."""
     replication: bool = False
     """provd suspends and completes the replication jobs of that member."""
+    may_restart: bool = False
+    """An update restarts the member if that is due."""
     restore: Restore = Restore.ESSENTIALS
     kept_address: StaticAddress | None = None
     """The address of that member, which becomes an option of the host."""

@@ -8,7 +8,7 @@ from math import inf
 from typing import Annotated, Protocol
 
 import trio
-from attrs import field, frozen
+from attrs import evolve, field, frozen
 
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.domain.activity import Event, Level, NewActivity
@@ -23,6 +23,7 @@ from provd.domain.cluster.renewal import (
     Wait,
     Window,
     next_step,
+    title_of,
     unsettled,
 )
 from provd.domain.cluster.untested import Untested
@@ -31,11 +32,12 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind, Operation
 from provd.operations.rebuild import check_selection
+from provd.operations.start_update import ClusterUpdateRequest
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport
-from provd.preflight.protection import Protection
+from provd.preflight.protection import Protection, runs_provd
 from provd.store import hosts, leftovers
-from provd.store.cluster import renewals
+from provd.store.cluster import maintenance, renewals
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
 
@@ -68,6 +70,13 @@ class RenewalRequest:
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that a dry run lists in `untested`."""
 
+    @property
+    def restart_hosts(self) -> bool:
+        return True
+
+
+Request = RenewalRequest | ClusterUpdateRequest
+
 
 @frozen(kw_only=True, eq=False)
 class ClusterRenewer:
@@ -83,9 +92,7 @@ class ClusterRenewer:
     def latest(self) -> Renewal | None:
         return self.fleet.store.read(renewals.latest)
 
-    async def check(
-        self, request: RenewalRequest, kind: Kind = Kind.REBUILD
-    ) -> list[tuple[PreflightReport, Facts]]:
+    async def check(self, request: Request, kind: Kind = Kind.REBUILD) -> list[tuple[PreflightReport, Facts]]:
         """Run the checks of each host in the order of their rebuilds, without starting anything.
 
         Raises `ClusterFailed`, `Conflict` and `Invalid`.
@@ -98,7 +105,7 @@ class ClusterRenewer:
         check = self.starters[kind].check_member
         return [await check(host.id, request) for host in await self._in_order(request, kind)]
 
-    async def start(self, request: RenewalRequest, by: str, kind: Kind = Kind.REBUILD) -> None:
+    async def start(self, request: Request, by: str, kind: Kind = Kind.REBUILD) -> None:
         """Nothing starts if a host is blocked. Raises `BlockedByChecks`, and like `check`."""
         checked = await self.check(request, kind)
         for report, _ in checked:
@@ -110,6 +117,7 @@ class ClusterRenewer:
                 [report.host_id for report, _ in checked],
                 started_by=by,
                 restart_guests=request.restart_guests,
+                restart_hosts=request.restart_hosts,
                 window=request.window,
                 restore=request.restore,
                 accept_untested=request.accept_untested,
@@ -117,7 +125,7 @@ class ClusterRenewer:
                 kind=kind,
             )
             names = ", ".join(report.hostname for report, _ in checked)
-            _note(change, Event.CLUSTER_RENEWAL_STARTED, f"{by} renews the cluster: {names}")
+            _note(change, Event.CLUSTER_RENEWAL_STARTED, f"{by} started {title_of(kind)}: {names}")
 
         await self.fleet.change(write)
 
@@ -128,7 +136,7 @@ class ClusterRenewer:
             renewal = renewals.latest(change.db)
             if renewal is not None and renewal.active and not renewal.paused:
                 renewals.pause(change.db, reason)
-                message = f"the renewal of the cluster is paused: {reason}"
+                message = f"{renewal.title} is paused: {reason}"
                 _note(change, Event.CLUSTER_RENEWAL_PAUSED, message, Level.WARNING)
 
         async with self._starting:
@@ -138,10 +146,10 @@ class ClusterRenewer:
         """Hosts whose rebuild failed are rebuilt again. Raises `Conflict` if it is not paused."""
 
         def write(change: Change) -> None:
-            if not _active(change).paused:
+            if not (renewal := _active(change)).paused:
                 raise Conflict("the renewal is not paused")
             renewals.resume(change.db)
-            _note(change, Event.CLUSTER_RENEWAL_RESUMED, f"{by} resumed the renewal of the cluster")
+            _note(change, Event.CLUSTER_RENEWAL_RESUMED, f"{by} resumed {renewal.title}")
 
         await self.fleet.change(write)
 
@@ -163,9 +171,10 @@ class ClusterRenewer:
         """The current rebuild continues. Raises `Conflict` if there is no active renewal."""
 
         def write(change: Change) -> None:
-            left = ", ".join(turn.hostname for turn in _active(change).waiting) or "none"
+            renewal = _active(change)
+            left = ", ".join(turn.hostname for turn in renewal.waiting) or "none"
             renewals.end(change.db, change.at)
-            message = f"{by} ended the renewal of the cluster; not renewed: {left}"
+            message = f"{by} ended {renewal.title}; left out: {left}"
             _note(change, Event.CLUSTER_RENEWAL_ENDED, message)
 
         async with self._starting:
@@ -201,7 +210,11 @@ class ClusterRenewer:
     async def _rebuild(self, turn: Turn) -> str:
         """Start the rebuild if the cluster can do without the host. Returns why it cannot yet."""
         try:
-            if doubt := unsettled(await self.survey()):
+            survey = await self.survey()
+            # An attempt that failed may have left the host in maintenance. The next one ends that.
+            if survey.ha_maintenance and turn.hostname in self.fleet.store.read(maintenance.closed):
+                survey = evolve(survey, ha_maintenance=survey.ha_maintenance - {turn.hostname})
+            if doubt := unsettled(survey):
                 return doubt
         except ClusterFailed as exc:
             return str(exc)
@@ -222,6 +235,8 @@ class ClusterRenewer:
 
     async def _finish(self) -> None:
         def write(change: Change) -> None:
+            renewal = renewals.latest(change.db)
+            assert renewal is not None, "none is ever deleted"
             renewals.end(change.db, change.at)
             left = " ".join(
                 f"{host.hostname}: {one.message}"
@@ -230,11 +245,11 @@ class ClusterRenewer:
             )
             result = f"has ended with leftovers. {left}" if left else "is complete"
             level = Level.WARNING if left else Level.INFO
-            _note(change, Event.CLUSTER_RENEWAL_DONE, f"the renewal of the cluster {result}", level)
+            _note(change, Event.CLUSTER_RENEWAL_DONE, f"{renewal.title} {result}", level)
 
         await self.fleet.change(write)
 
-    async def _in_order(self, request: RenewalRequest, kind: Kind) -> Sequence[Host]:
+    async def _in_order(self, request: Request, kind: Kind) -> Sequence[Host]:
         """The selected hosts. The one that runs provd comes last."""
         if request.hosts is not None:
             check_selection(request.hosts)
@@ -253,7 +268,7 @@ class ClusterRenewer:
             )
         if not chosen:
             raise Conflict("no member of the cluster can be renewed: register them as hosts first")
-        return sorted(chosen, key=lambda host: bool(self.protection.own_guest_on(host)))
+        return sorted(chosen, key=lambda host: runs_provd(host) or bool(self.protection.own_guest_on(host)))
 
 
 def _active(change: Change) -> Renewal:

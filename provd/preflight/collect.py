@@ -148,6 +148,12 @@ class Preflight:
         )
         return await self._restoration.add_to(facts, restore, password)
 
+    async def collect_member(self, host_id: HostId, *, restart_guests: bool) -> Facts:
+        """Only the facts for `MemberChecks`. Raises `NotFound`."""
+        survey = await self._ask(self._store.read(lambda db: hosts.get(db, host_id)), None)
+        facts = self._store.read(lambda db: self._facts(db, host_id, survey, None, True, ()))
+        return evolve(facts, migrations=await self._migrations(facts), restart_guests=restart_guests)
+
     async def look_up(self, host: Host, password: Secret | None) -> Lookup:
         """Ask the cluster, and search the machine of `host` among its members."""
         return await self._members.look_up(host, await self._ask(host, password), password)

@@ -7,6 +7,10 @@ from provd.domain.hosts import Host
 from provd.system.own_machine import is_own, own_macs
 
 
+def runs_provd(host: Host) -> bool:
+    return str(host.mac) in own_macs() or (host.ip is not None and is_own(host.ip))
+
+
 @frozen(eq=False)
 class Protection:
     own_guest: OwnGuest
@@ -19,7 +23,7 @@ class Protection:
         """Like `reason`, without what ends when provd's own guest moves to another node."""
         if host.protected:
             return f"{host.hostname} is protected: {host.protected}"
-        if str(host.mac) in own_macs() or (host.ip is not None and is_own(host.ip)):
+        if runs_provd(host):
             return f"provd runs on {host.hostname}"
         return ""
 

@@ -52,7 +52,7 @@ if [ -n "$(own mgr)" ]; then
         fail "no other node has a manager: run 'pveceph mgr create' on one"
     fi
 fi
-for monitor in $(own mon); do ask mon ok-to-rm "$monitor" >&2 || exit; done
+for monitor in $(own mon); do ask mon "$1" "$monitor" >&2 || exit; done
 echo $osds
 """
 
@@ -63,9 +63,12 @@ find_osds "$1"
 [ -z "$osds" ] || ask osd unset-group noout "$1"
 """
 
-_LEAVE = """\
+_SET_NOOUT = """\
 [ $# -eq 0 ] || ask osd set-group noout "$(hostname)" >&2 || exit
-for kind in mon mgr mds; do
+"""
+
+_LEAVE = f"""\
+{_SET_NOOUT}for kind in mon mgr mds; do
     for name in $(own "$kind"); do pveceph "$kind" destroy "$name" >&2 || exit; done
 done
 """
@@ -111,18 +114,24 @@ printf 'osd.%s ' $osds
 """
 
 
-async def check_safe(run: Run) -> Sequence[str]:
-    """Returns the host's OSDs. Raises `ProfileFailed` unless Ceph says that it can do without the host."""
-    return (await run_script(run, _FUNCTIONS + _CHECK)).split()
+async def check_safe(run: Run, *, keeps_monitor: bool = False) -> Sequence[str]:
+    """Returns the host's OSDs. Raises `ProfileFailed` unless Ceph says that it can do without the host.
+
+    `keeps_monitor`: its monitor only stops, so the others need a majority that includes it.
+    """
+    question = "ok-to-stop" if keeps_monitor else "ok-to-rm"
+    return (await run_script(run, _FUNCTIONS + _CHECK, question)).split()
 
 
-async def until_safe(run: Run, report: Callable[[str], Awaitable[None]]) -> Sequence[str]:
+async def until_safe(
+    run: Run, report: Callable[[str], Awaitable[None]], *, keeps_monitor: bool = False
+) -> Sequence[str]:
     """Wait until Ceph can do without the host. Returns its OSDs. Raises `ProfileFailed`."""
     problem = ""
     with trio.move_on_after(SAFE_SECONDS):
         while True:
             try:
-                return await check_safe(run)
+                return await check_safe(run, keeps_monitor=keeps_monitor)
             except ProfileFailed as exc:
                 if not problem:  # later ones only have other numbers
                     await report(f"waiting until Ceph can do without this host: {exc}")
@@ -134,6 +143,11 @@ async def until_safe(run: Run, report: Callable[[str], Awaitable[None]]) -> Sequ
 async def stop_ceph(run: Run, osds: Sequence[str]) -> None:
     """Raises `ProfileFailed`."""
     await run_script(run, _FUNCTIONS + _LEAVE, *osds)
+
+
+async def set_noout(run: Run, osds: Sequence[str]) -> None:
+    """Raises `ProfileFailed`."""
+    await run_script(run, _FUNCTIONS + _SET_NOOUT, *osds)
 
 
 def status_command() -> str:

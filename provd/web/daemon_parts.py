@@ -40,6 +40,7 @@ from provd.operations.registration import HostRegistry
 from provd.operations.renew_cluster import ClusterRenewer
 from provd.operations.runner import Operations
 from provd.operations.sequence import Sequencer
+from provd.operations.start_update import UpdateStarter
 from provd.operations.start_wipe import WipeStarter
 from provd.preflight.protection import Protection
 from provd.profile.old_system import OldSystem
@@ -51,6 +52,7 @@ from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store
 from provd.store.host_changes import Fleet
 from provd.system.loop_delay import LoopDelay
+from provd.updates.pending import PendingUpdates
 
 
 @frozen(kw_only=True, eq=False)
@@ -68,6 +70,8 @@ class Parts:
     operations: Operations
     sequencer: Sequencer
     rebuild_starter: RebuildStarter
+    update_starter: UpdateStarter
+    pending_updates: PendingUpdates
     ready_marker: ReadyMarker
     cluster_creator: ClusterCreator
     cluster_connector: ClusterConnector

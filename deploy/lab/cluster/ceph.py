@@ -31,7 +31,7 @@ def ceph(machine: Machine, words: list[str]) -> int:
                     f" hdd osd.{name[5:]} down" for name in _osds(machine) if not (running / name).exists()
                 )
             )
-        case ["osd" | "mds", "ok-to-stop", *_] | ["mon", "ok-to-rm", _]:
+        case ["osd" | "mds" | "mon", "ok-to-stop", *_] | ["mon", "ok-to-rm", _]:
             if away := set(cluster_of(machine).read().ceph_noout) - {machine.read().hostname}:
                 sys.stderr.write(f"Error EBUSY: unsafe to stop osd(s) at this time, without {away}\n")
                 return BUSY

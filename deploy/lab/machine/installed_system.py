@@ -18,6 +18,7 @@ from deploy.lab.cluster import network, services
 from deploy.lab.cluster.machine import Machine as PveRoot
 from deploy.lab.cluster.machine import stop_daemons
 from deploy.lab.machine import paramiko_server, sshd
+from deploy.lab.machine.packages import boot_kernel
 from deploy.lab.machine.processes import kill_process_tree
 from deploy.lab.machine.programs import POWER
 from deploy.lab.machine.root_directory import FIRST_BOOT, FLAG
@@ -51,6 +52,7 @@ class InstalledSystem:
         runs in a nursery.
         """
         machine = PveRoot(self.root)
+        boot_kernel(self.root)
         network.create_interfaces(machine)
         services.boot(machine)
         try:

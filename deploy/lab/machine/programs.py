@@ -6,6 +6,7 @@ Tests can check the calls, and scripts on a simulated machine cannot reboot or c
 from pathlib import Path
 from shlex import quote
 
+from deploy.lab.machine.packages import APT_GET
 from deploy.lab.machine.root_directory import write_file
 
 LOG = "var/log/programs.log"
@@ -26,15 +27,6 @@ cd "$PROVD_ROOT/etc/default" && mkdir -p "$PROVD_ROOT/boot/grub" || exit 1
 for file in ./grub ./grub.d/*.cfg; do [ ! -f "$file" ] || . "$file"; done
 set -- root=/dev/mapper/pve-root ro $GRUB_CMDLINE_LINUX $GRUB_CMDLINE_LINUX_DEFAULT
 echo "$*" > "$PROVD_ROOT/boot/grub/cmdline"
-"""
-# Debian has all packages except those that begin with no-such-.
-_APT_GET = """\
-mkdir -p "$PROVD_ROOT/var/lib/dpkg/info" && cd "$PROVD_ROOT/var/lib/dpkg/info" || exit
-while [ $# -gt 0 ] && [ "$1" != install ]; do shift; done
-for name; do
-    case "$name" in no-such-*) echo "E: Unable to locate package $name" >&2; exit 100;; esac
-done
-for name; do [ "$name" = install ] || : > "$name.list"; done
 """
 # `udevadm info --query=property --name=/dev/sda`
 _UDEVADM = """\
@@ -136,7 +128,7 @@ def install_programs(root: Path) -> None:
         for name, what in _POWER.items()
     }
     bodies |= dict.fromkeys(_MISSING, 'echo "sh: ${0##*/}: not found" >&2\nexit 127\n')
-    bodies |= {"update-grub": _UPDATE_GRUB, "apt-get": _APT_GET, "dpkg-query": _DPKG_QUERY}
+    bodies |= {"update-grub": _UPDATE_GRUB, "apt-get": APT_GET, "dpkg-query": _DPKG_QUERY}
     bodies["apt-mark"] = "dpkg-query -W -f '${Package}'\n"
     bodies["findmnt"] = _FINDMNT
     bodies["efibootmgr"] = _EFIBOOTMGR

@@ -7,6 +7,7 @@ HA leaves where they are. Guests that cannot migrate live are shut down to move,
 import math
 import re
 from collections.abc import Callable, Collection, Sequence
+from enum import Enum, auto
 
 import trio
 from attrs import evolve
@@ -23,6 +24,7 @@ from provd.domain.operations import Guests
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.store import leftovers
+from provd.store.cluster import maintenance
 
 POLL_SECONDS = 1.0
 
@@ -39,12 +41,20 @@ MOVE_IT = "Move it yourself, with `qm migrate` or `pct migrate` on its node. The
 STOP_IT = "provd never forces a guest to stop. Run `qm stop` or `pct stop` on its node, then try again."
 
 
+class Stopped(Enum):
+    """What becomes of the guests that do not run."""
+
+    MOVE = auto()
+    MOVE_IF_POSSIBLE = auto()
+    STAY = auto()
+
+
 class GuestMigration:
     def __init__(self, admin: ClusterAdmin) -> None:
         self._admin = admin
         self._storage_deadline = math.inf
 
-    async def move_away(self, context: OperationContext) -> None:
+    async def move_away(self, context: OperationContext, stopped: Stopped = Stopped.MOVE) -> None:
         """Raises `ClusterFailed` as soon as a guest has no place. Those that have moved stay away."""
         departure = context.departure
         if departure is None or departure.guests is Guests.STAY:
@@ -59,10 +69,27 @@ class GuestMigration:
             )
 
         refusals: dict[tuple[int, str], str] = {}
+        stuck: set[int] = set()
+
+        def must_move(guest: Guest) -> bool:
+            if guest.status != "stopped" or stopped is Stopped.MOVE:
+                return _is_home(context, guest)
+            # provd may have shut it down to move it, and was restarted itself.
+            began = guest.vmid in context.fleet.store.read(lambda db: leftovers.guests(db, context.host_id))
+            wanted = stopped is Stopped.MOVE_IF_POSSIBLE and guest.vmid not in stuck
+            return _is_home(context, guest) and (began or wanted)
+
         # A move can take hours, so the rest is planned again after each one.
-        while found := await self._read(context, lambda guest: _is_home(context, guest)):
+        while found := await self._read(context, must_move):
             members = await self._admin.free_members(context.password, avoid=context.node)
-            placements = plan(found, members, refusals=refusals)
+            closed = context.fleet.store.read(maintenance.closed)
+            placements = plan(found, [name for name in members if name not in closed], refusals=refusals)
+            stay = {
+                one.guest.vmid for one in placements if one.way is Way.STAYS and one.guest.status == "stopped"
+            }
+            if stopped is Stopped.MOVE_IF_POSSIBLE and stay - stuck:
+                stuck |= stay
+                continue
             _require_places(placements, may_restart=may_restart)
             guest, target = placements[0].guest, placements[0].target
             await remember(guest.vmid, "")

@@ -98,6 +98,14 @@ class MemberOptions(Protocol):
     @property
     def accept_untested(self) -> tuple[Untested, ...]: ...
 
+    @property
+    def restart_hosts(self) -> bool: ...
+
+
+def title_of(kind: Kind) -> str:
+    """What messages call a renewal with this kind of operation."""
+    return "the update of the cluster" if kind is Kind.UPDATE else "the renewal of the cluster"
+
 
 @frozen(kw_only=True)
 class Renewal:
@@ -107,6 +115,8 @@ class Renewal:
     started_at: datetime
     ended_at: datetime | None = None
     restart_guests: bool = False
+    restart_hosts: bool = True
+    """False: an update only installs."""
     restore: Restore = Restore.ESSENTIALS
     accept_untested: tuple[Untested, ...] = ()
     window: Window | None = None
@@ -114,6 +124,10 @@ class Renewal:
     """Why it waits until an operator resumes it, as a sentence without full stop. Empty: it does not."""
     turns: tuple[Turn, ...] = ()
     """In their order."""
+
+    @property
+    def title(self) -> str:
+        return title_of(self.kind)
 
     @property
     def active(self) -> bool:

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from provd.domain.operations import Kind
-from provd.operations.kinds import inspection, rebuild, removal, repair
+from provd.operations.kinds import inspection, rebuild, removal, repair, update
 from provd.operations.kinds.definition import Definition
 
 KINDS: Mapping[Kind, Definition] = {
@@ -14,4 +14,7 @@ KINDS: Mapping[Kind, Definition] = {
     Kind.INSPECTION: inspection.INSPECTION,
     Kind.PROFILE: repair.PROFILE,
     Kind.REPAIR: repair.REPAIR,
+    Kind.UPDATE: update.UPDATE,
+    Kind.MAINTENANCE: update.MAINTENANCE,
+    Kind.RETURN: update.RETURN,
 }

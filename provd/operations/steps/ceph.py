@@ -19,6 +19,8 @@ from provd.store.cluster import safeguards
 
 CHECK_SECONDS = 120.0
 
+NOOUT_IS_SET = "Ceph has `noout` set for it, and does not replace its data."
+
 
 async def _services(context: Context) -> CephServices:
     """Snapshots of earlier releases have them only among their files."""
@@ -31,19 +33,19 @@ async def _services(context: Context) -> CephServices:
 
 async def _stop(context: Context) -> str:
     node, services = context.node, await _services(context)
-    await _after_other_ceph_nodes(context)
+    await after_other_ceph_nodes(context)
     async with context.services.admin.open_node(node) as session:
         osds = await ceph.until_safe(session.run, partial(context.report, Event.OPERATION_WAITS))
         if osds and not services.release:
             raise ProfileFailed(f"{node} has OSDs, but did not report its Ceph services")
         await context.owe(START_CEPH.name, "Its Ceph services are stopped.")
-        await context.owe(END_NOOUT.name, "Ceph has `noout` set for it, and does not replace its data.")
+        await context.owe(END_NOOUT.name, NOOUT_IS_SET)
         await ceph.stop_ceph(session.run, osds)
     await context.report(Event.PROFILE_APPLIED, f"Ceph runs without {node} and does not move its data")
     return "its OSDs stay on their disks"
 
 
-async def _after_other_ceph_nodes(context: Context) -> None:
+async def after_other_ceph_nodes(context: Context) -> None:
     """One node at a time: while their OSDs still run, Ceph would agree to stop each of two."""
     reported: list[str] = []
     while True:

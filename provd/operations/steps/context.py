@@ -11,6 +11,7 @@ from provd.cluster.create.create import ClusterCreation
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.cluster.join.join import ClusterJoin
 from provd.cluster.leave.leave import ClusterLeave
+from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
 from provd.cluster.ssh.host import RECONNECT_SECONDS, HostSsh
 from provd.cluster.ssh.temporary_key import TemporaryKeys
@@ -23,6 +24,7 @@ from provd.operations.network_start import NetworkStart
 from provd.operations.wipe import DiskWipe
 from provd.preflight.last_check import LastCheck
 from provd.preflight.protection import Protection
+from provd.preflight.running_member import MemberChecks
 from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
 from provd.profile.restore.plan import Plan
@@ -54,6 +56,8 @@ class Services:
     profiles: HostProfiles
     old_system: OldSystem
     last_check: LastCheck
+    member_checks: MemberChecks
+    membership_lock: MembershipLock
     disk_wipe: DiskWipe
     remove_from_inventory: Callable[[Host], Awaitable[str]]
     """Returns what to report. Raises `InventoryFailed`."""

@@ -13,12 +13,14 @@ from provd.profile.apply import take_steps
 
 
 async def qdevice_obstacle(context: Context) -> str | None:
+    if not context.plans(CONNECT_QDEVICE.name) or context.services.admin.key is None:
+        return None
+    return None if "qdevice" in context.safeguards.overridden else await missing_votes(context)
+
+
+async def missing_votes(context: Context) -> str | None:
     """Names the members that would lack the vote of the QDevice. Raises `ClusterFailed`."""
     admin, node = context.services.admin, context.node
-    if not context.plans(CONNECT_QDEVICE.name) or admin.key is None:
-        return None
-    if "qdevice" in context.safeguards.overridden:
-        return None
     said = (await admin.run(qdevice.voters_command(), avoid=node)).stdout
     if qdevice.NO_QDEVICE in said:
         return None

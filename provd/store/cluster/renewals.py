@@ -24,14 +24,17 @@ def start(
     kind: Kind = Kind.REBUILD,
     restore: Restore = Restore.ESSENTIALS,
     accept_untested: Sequence[Untested] = (),
+    restart_hosts: bool = True,
 ) -> None:
     """Raises `Conflict` if there is an active one."""
     if (former := latest(db)) is not None and former.active:
-        raise Conflict("the cluster is being renewed already")
+        raise Conflict(
+            f"the cluster is being {'updated' if former.kind is Kind.UPDATE else 'renewed'} already"
+        )
     cursor = db.execute(
         "INSERT INTO renewals"
-        " (started_by, started_at, restart_guests, window, kind, restore, accept_untested)"
-        " VALUES (?, ?, ?, ?, ?, ?, ?)",
+        " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, restart_hosts)"
+        " VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
         (
             started_by,
             timestamp(at),
@@ -40,6 +43,7 @@ def start(
             kind,
             restore,
             " ".join(accept_untested),
+            restart_hosts,
         ),
     )
     db.executemany(
@@ -59,6 +63,7 @@ def latest(db: Db) -> Renewal | None:
         started_at=moment(row["started_at"]),
         ended_at=optional_moment(row["ended_at"]),
         restart_guests=bool(row["restart_guests"]),
+        restart_hosts=bool(row["restart_hosts"]),
         window=Window.parse(row["window"]) if row["window"] else None,
         restore=Restore(row["restore"]),
         accept_untested=tuple(map(Untested, row["accept_untested"].split())),

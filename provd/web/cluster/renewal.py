@@ -38,6 +38,8 @@ class RenewalView(TypedDict):
     window: str | None
     """Rebuilds start only between these local times of provd."""
     restart_guests: bool
+    restart_hosts: bool
+    """false: an update only installs."""
     restore: Restore
     accept_untested: Sequence[Untested]
     paused: str | None
@@ -122,6 +124,7 @@ def renewal_view(parts: Parts) -> RenewalView | None:
         "expected_end": rfc3339(end) if end is not None else None,
         "window": str(renewal.window) if renewal.window is not None else None,
         "restart_guests": renewal.restart_guests,
+        "restart_hosts": renewal.restart_hosts,
         "restore": renewal.restore,
         "accept_untested": renewal.accept_untested,
         "paused": renewal.paused or None,

@@ -4,7 +4,7 @@ import trio
 
 from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob
-from deploy.lab.machine import data_disks
+from deploy.lab.machine import data_disks, packages
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Phase
 from provd.domain.operations import Kind
@@ -149,6 +149,69 @@ class Profile(Repair):
         await self.post("apply-profile")
 
 
+class Update(Rebuild):
+    """Each attempt finds a newer kernel."""
+
+    kernel = 0
+
+    async def start(self):
+        await self.until_up()
+        self.kernel += 1
+        packages.offer_updates(
+            self.machine.root, [(f"proxmox-kernel-7.0.{self.kernel:02}-1-pve-signed", "", "7")]
+        )
+        await self.post("update")
+
+    async def until_up(self):
+        with trio.fail_after(TIMEOUT):
+            await self.machine.wait_phase(Phase.IDLE)
+
+    def fill_disks(self):
+        super().fill_disks()
+        self.data = {}
+        (self.machine.root / "var/lib/ceph/osd/ceph-3").mkdir(parents=True)
+
+    async def recover(self):
+        await self.until_up()
+        if await self.leftovers():
+            await self.post("update")
+            await self.wait()
+        await self.check_whole()
+
+    async def check_whole(self):
+        with trio.fail_after(TIMEOUT):
+            while (cluster := self.world.cluster.read()).ha_moves_at:
+                await trio.sleep(0.05)
+        assert await self.leftovers() == {}
+        assert {guest.node for guest in cluster.guests} == {NAME}
+        assert (cluster.ha_maintenance, cluster.ceph_noout, self.machine.wipes()) == ([], [], 0)
+
+
+class Maintenance(Update):
+    async def start(self):
+        await self.post("maintenance")
+
+    async def end(self):
+        await self.world.call("DELETE", f"{HOST}/maintenance", expect=202)
+
+    async def recover(self):
+        if left := await self.leftovers():
+            await (self.end() if "end_maintenance" in left else self.post("repair"))
+            await self.wait()
+        await self.check_whole()
+
+
+class Return(Maintenance):
+    async def prepare(self):
+        if "end_maintenance" not in await self.leftovers():
+            await self.recover()
+            await self.post("maintenance")
+            await self.wait()
+
+    async def start(self):
+        await self.end()
+
+
 class Decommission(Scenario):
     async def start(self):
         if NAME not in self.world.member_states():
@@ -195,4 +258,7 @@ SCENARIOS = {
     Kind.PROFILE: Profile,
     Kind.DECOMMISSION: Decommission,
     Kind.WIPE: Wipe,
+    Kind.UPDATE: Update,
+    Kind.MAINTENANCE: Maintenance,
+    Kind.RETURN: Return,
 }

@@ -1,0 +1,110 @@
+"""The apt of a simulated machine, and its kernel. The texts are those of apt-get 3.0.
+
+Nothing is downloaded. `offer_updates` writes what the repositories have, and `dist-upgrade` consumes it.
+"""
+
+import shutil
+import uuid
+from collections.abc import Sequence
+from pathlib import Path
+
+from deploy.lab.machine.root_directory import write_file
+
+OFFER = "var/lib/apt/offer"
+FIRST_KERNEL, NEW_KERNEL = "6.17.2-1-pve", "6.17.4-2-pve"
+
+Change = tuple[str, str, str]
+"""A package with its old and its new version. One of them is empty if it is added or removed."""
+
+TOOLS: Sequence[Change] = (("libssl3t64", "3.5.1-1", "3.5.4-1"), ("pve-firewall", "6.0.3", "6.0.4"))
+KERNEL: Sequence[Change] = (
+    (f"proxmox-kernel-{NEW_KERNEL}-signed", "", "6.17.4-2"),
+    ("proxmox-kernel-6.17", "6.17.2-1", "6.17.4-2"),
+)
+
+# Debian has all packages except those that begin with no-such-. While the file `hold` exists, dpkg runs.
+APT_GET = f"""\
+offer="$PROVD_ROOT/{OFFER}"
+plan() {{
+    echo "Reading package lists..."
+    set -- $(for verb in Inst Remv; do cat "$offer/plan" 2>/dev/null | grep -c "^$verb"; done)
+    echo "$1 upgraded, 0 newly installed, $2 to remove and 0 not upgraded."
+}}
+case " $* " in
+    *" update "*) [ ! -e "$offer/failure" ] || {{ cat "$offer/failure" >&2; exit 100; }}; exit;;
+    *" indextargets "*COMPONENT*) echo pve-no-subscription; exit;;
+    *" check "*)
+        [ ! -e "$PROVD_ROOT/run/dpkg-runs" ] && exit
+        echo "E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 812 (apt-get)" >&2
+        exit 100;;
+    *" -s dist-upgrade "*) plan; cat "$offer/plan" 2>/dev/null; exit 0;;
+    *" --print-uris dist-upgrade "*) plan; cat "$offer/sizes" 2>/dev/null; exit 0;;
+    *" dist-upgrade "*)
+        plan
+        : >"$PROVD_ROOT/run/dpkg-runs"
+        trap 'rm "$PROVD_ROOT/run/dpkg-runs"' EXIT
+        while read -r verb name _; do
+            echo "Unpacking $name ..."
+            sleep "$(cat "$offer/pace")"
+            while [ -e "$offer/hold" ]; do sleep 0.1; done
+            case "$name" in
+                broken-*) echo "E: Sub-process /usr/bin/dpkg returned an error code (1)" >&2; exit 100;;
+                proxmox-kernel-*-signed)
+                    name="${{name%-signed}}"; : >"$PROVD_ROOT/boot/vmlinuz-${{name#*-kernel-}}";;
+            esac
+            echo "Setting up $name ..."
+        done <"$offer/plan"
+        rm "$offer/plan" "$offer/sizes"
+        exit;;
+esac
+mkdir -p "$PROVD_ROOT/var/lib/dpkg/info" && cd "$PROVD_ROOT/var/lib/dpkg/info" || exit
+while [ $# -gt 0 ] && [ "$1" != install ]; do shift; done
+for name; do
+    case "$name" in no-such-*) echo "E: Unable to locate package $name" >&2; exit 100;; esac
+done
+for name; do [ "$name" = install ] || : > "$name.list"; done
+"""
+
+
+def offer_updates(root: Path, changes: Sequence[Change], *, growth: str = "574 MB", pace: float = 0) -> None:
+    """Replace what the repositories offer. Each package takes `pace` seconds."""
+    shutil.rmtree(root / OFFER, ignore_errors=True)
+    for directory in ("boot", "var/cache/apt/archives"):
+        (root / directory).mkdir(parents=True, exist_ok=True)
+    write_file(root / OFFER / "plan", "".join(map(_plan_line, changes)))
+    write_file(root / OFFER / "pace", f"{pace}\n")
+    write_file(
+        root / OFFER / "sizes",
+        "Need to get 124 MB of archives.\n"
+        f"After this operation, {growth} of additional disk space will be used.\n",
+    )
+
+
+def _plan_line(change: Change) -> str:
+    name, old, new = change
+    if not new:
+        return f"Remv {name} [{old}]\n"
+    return f"Inst {name} {f'[{old}] ' if old else ''}({new} Proxmox Debian Repository:stable [amd64])\n"
+
+
+def lose_subscription(root: Path) -> None:
+    write_file(
+        root / OFFER / "failure",
+        "E: Failed to fetch https://enterprise.proxmox.com/debian/pve/dists/trixie/InRelease"
+        "  401  Unauthorized\n",
+    )
+
+
+def boot_kernel(root: Path) -> None:
+    """Start the newest kernel, with a new boot ID and without what the last boot left in /run."""
+    installed = [file.name.removeprefix("vmlinuz-") for file in root.glob("boot/vmlinuz-*")]
+    write_file(root / "proc/sys/kernel/osrelease", f"{max([FIRST_KERNEL, *installed])}\n")
+    write_file(root / "proc/sys/kernel/random/boot_id", f"{uuid.uuid4()}\n")
+    for name in ("reboot-required", "provd-restart-wanted", "dpkg-runs"):
+        (root / "run" / name).unlink(missing_ok=True)
+    for directory in root.glob("run/provd-update-*"):
+        shutil.rmtree(directory)
+
+
+def running_kernel(root: Path) -> str:
+    return (root / "proc/sys/kernel/osrelease").read_text().strip()

@@ -1,0 +1,166 @@
+"""The commands for updates and maintenance."""
+
+from collections.abc import Sequence
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.cluster import print_renewal
+from provd.cli.errors import Blocked
+from provd.cli.operations import finish
+from provd.cli.output import (
+    complete_host,
+    confirm,
+    host_argument,
+    minute,
+    output_option,
+    print_checks,
+    print_json,
+    print_table,
+    wait_option,
+    yes_option,
+)
+
+guests_option = click.option(
+    "--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart."
+)
+no_restart_option = click.option("--no-restart", is_flag=True, help="Only install, also if a restart is due.")
+dry_run_option = click.option("--dry-run", is_flag=True, help="Only run the checks.")
+
+
+@click.command("update")
+@host_argument
+@guests_option
+@no_restart_option
+@dry_run_option
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def update_host(
+    client: Client,
+    host: str,
+    restart_guests: bool,
+    no_restart: bool,
+    dry_run: bool,
+    waits: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Install the updates of a member.
+
+    If they need a restart, its guests move to other members, and back afterwards.
+    """
+    path = f"/api/hosts/{client.host(host)['id']}/update"
+    request = {"restart_guests": restart_guests, "restart_hosts": not no_restart}
+    report = client.post(path, request, dry_run="true")
+    if dry_run and output == "json":
+        print_json(report)
+    show_checks([report])
+    if not dry_run:
+        confirm(f"Update {report['hostname']}?", yes)
+        finish(client, client.post(path, request), waits, output)
+
+
+@click.command("update")
+@click.argument("hosts", nargs=-1, shell_complete=complete_host)
+@guests_option
+@no_restart_option
+@click.option("--between", "window", metavar="22:00-06:00", help="Start updates only between these times.")
+@dry_run_option
+@yes_option
+@output_option
+@click.pass_obj
+def update_cluster(
+    client: Client,
+    hosts: tuple[str, ...],
+    restart_guests: bool,
+    no_restart: bool,
+    window: str | None,
+    dry_run: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Update HOSTS one at a time. Default: all members.
+
+    `provd cluster renewal` shows the progress, and pauses, resumes or ends it.
+    """
+    request = {
+        "hosts": [client.host(one)["id"] for one in hosts] or None,
+        "restart_guests": restart_guests,
+        "restart_hosts": not no_restart,
+        "window": window,
+    }
+    reports = client.post("/api/cluster/update", request, dry_run="true")["hosts"]
+    if dry_run and output == "json":
+        print_json(reports)
+    show_checks(reports)
+    if not dry_run:
+        confirm(f"Update {', '.join(one['hostname'] for one in reports)}, in this order?", yes)
+        print_renewal(client.post("/api/cluster/update", request), output)
+        click.echo("To see the progress: provd cluster renewal", err=True)
+
+
+@click.command()
+@click.option("--refresh", is_flag=True, help="Let the members download their package lists first.")
+@output_option
+@click.pass_obj
+def updates(client: Client, refresh: bool, output: str) -> None:
+    """List pending updates and due restarts."""
+    found = (client.post if refresh else client.get)("/api/cluster/updates")["hosts"]
+    if output == "json":
+        print_json(found)
+        return
+    restart = {True: "due", False: "no", None: "?"}
+    rows = [
+        (
+            one["hostname"],
+            one["summary"],
+            restart[one["restart_due"]],
+            one["kernel"] or "?",
+            minute(one["checked_at"]) if one["checked_at"] else "",
+        )
+        for one in found
+    ]
+    print_table(("host", "updates", "restart", "kernel", "checked"), rows, none="No member is registered")
+    for one in found:
+        if one["problem"]:
+            click.secho(f"{one['hostname']}: {one['problem']}", fg="yellow", err=True)
+
+
+@click.command()
+@host_argument
+@click.argument("mode", type=click.Choice(["on", "off"]))
+@guests_option
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def maintenance(
+    client: Client, host: str, mode: str, restart_guests: bool, waits: bool, yes: bool, output: str
+) -> None:
+    """Empty a member, or bring its guests back.
+
+    After `on` has ended, you can shut the member down. Start it again before `off`.
+    """
+    path = f"/api/hosts/{client.host(host)['id']}/maintenance"
+    if mode == "off":
+        finish(client, client.request("DELETE", path), waits, output)
+        return
+    request = {"restart_guests": restart_guests}
+    report = client.post(path, request, dry_run="true")
+    show_checks([report], with_updates=False)
+    if any(check["name"] == "quorum" and check["result"] != "ok" for check in report["checks"]):
+        confirm(f"Empty {report['hostname']} anyway?", yes)
+    finish(client, client.post(path, request), waits, output)
+
+
+def show_checks(reports: Sequence[Json], *, with_updates: bool = True) -> None:
+    """Raises `Blocked`."""
+    for report in reports:
+        if report["verdict"] == "blocked":
+            raise Blocked(report["message"], report["checks"])
+    for report in reports:
+        if with_updates:
+            click.echo(f"{report['hostname']}: {report['pending']['summary']}", err=True)
+        print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)

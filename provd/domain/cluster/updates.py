@@ -1,0 +1,142 @@
+"""What apt would change on a member, and whether the member needs a restart."""
+
+import re
+from collections.abc import Collection
+from datetime import datetime
+
+from attrs import frozen
+
+from provd.domain.cluster.cluster import Cluster
+
+_KERNEL = re.compile(r"(?:proxmox-kernel|pve-kernel|linux-image)-\d+\.\d+\.\d+.*")
+_ACTIVE_AFTER_RESTART = ("intel-microcode", "amd64-microcode", "dbus", "dbus-daemon")
+
+
+@frozen
+class Package:
+    name: str
+    old: str = ""
+    """Empty: it is not installed yet."""
+    new: str = ""
+    """Empty: it is removed."""
+
+    @property
+    def is_kernel(self) -> bool:
+        return bool(self.new) and _KERNEL.fullmatch(self.name) is not None
+
+    @property
+    def acts_at_boot(self) -> bool:
+        """Nothing on the member shows afterwards that it needs a restart for this package."""
+        return bool(self.new) and self.name in _ACTIVE_AFTER_RESTART
+
+    @property
+    def changes_major(self) -> bool:
+        return bool(self.old and self.new) and _major(self.old) != _major(self.new)
+
+    def __str__(self) -> str:
+        return f"{self.name} {self.old} to {self.new}" if self.old and self.new else self.name
+
+
+def _major(version: str) -> str:
+    """Without the epoch: 19 for 2:19.2.3-pve1."""
+    return re.split(r"\D", version.partition(":")[2] or version, maxsplit=1)[0]
+
+
+@frozen
+class Space:
+    """The free bytes of a directory's file system."""
+
+    path: str
+    filesystem: str
+    free: int
+
+
+@frozen(kw_only=True)
+class Updates:
+    """What a member has reported. It is stored as JSON, so each field needs a default."""
+
+    packages: tuple[Package, ...] = ()
+    """What `apt-get dist-upgrade` would install, upgrade or remove."""
+    digest: str = ""
+    """Of that plan. The member installs no other."""
+    held_back: int = 0
+    download: int = 0
+    """Bytes."""
+    growth: int = 0
+    """Bytes."""
+    space: tuple[Space, ...] = ()
+    repository_errors: tuple[str, ...] = ()
+    apt_errors: tuple[str, ...] = ()
+    """Why there is no plan, or why dpkg cannot follow it."""
+    has_pve_repository: bool = True
+    kernel: str = ""
+    """The one that runs."""
+    next_kernel: str = ""
+    """The one that the next boot starts."""
+    kernel_pinned: bool = False
+    restart_requested: bool = False
+    """By a package or by the host's profile."""
+    ceph: bool = False
+    """It runs services of Ceph."""
+    qdevice: bool = False
+    """Its cluster is configured with a QDevice."""
+
+    @property
+    def restart_due(self) -> str:
+        """Why it needs a restart now, without full stop. Empty: it needs none."""
+        if self.next_kernel and self.next_kernel != self.kernel:
+            return f"it runs kernel {self.kernel}, and would boot {self.next_kernel}"
+        return "a package or its profile has requested it" if self.restart_requested else ""
+
+    @property
+    def restart_packages(self) -> tuple[str, ...]:
+        """The pending packages that only take effect after a restart."""
+        return tuple(
+            one.name
+            for one in self.packages
+            if (one.is_kernel and not self.kernel_pinned) or one.acts_at_boot
+        )
+
+    @property
+    def restart_expected(self) -> str:
+        """Like `restart_due`, after the pending packages are installed."""
+        names = ", ".join(self.restart_packages)
+        return f"it gets {names}" if names else self.restart_due
+
+
+@frozen(kw_only=True)
+class UpdateReport:
+    """The last time that provd has asked a member."""
+
+    at: datetime
+    updates: Updates | str
+    """Or why it did not answer."""
+
+
+@frozen(kw_only=True)
+class Running:
+    """What works on a member. It must work again after a restart."""
+
+    boot_id: str
+    stopped: tuple[str, ...] = ()
+    """The services of the cluster that do not run."""
+    working: tuple[str, ...] = ()
+    """Like `storage local-zfs`."""
+
+
+def quorum_problem(cluster: Cluster, name: str, away: Collection[str]) -> str:
+    """Why the member `name` must not go offline, without full stop. Empty: the others keep their quorum.
+
+    `away` are members that can go offline at any time. The expected votes are never lowered for a restart.
+    """
+    if not cluster.quorate:
+        return "the cluster has no quorum"
+    if cluster.spare_votes({name, *away}) >= 0:
+        return ""
+    missing = sorted({*cluster.offline, *away} - {name})
+    if cluster.qdevice_votes and not cluster.qdevice_online:
+        missing.append("the QDevice")
+    return (
+        f"without {', '.join([name, *missing])} the cluster has {cluster.votes_without({name, *away})} of "
+        f"{cluster.expected_votes} votes, but needs {cluster.quorum}"
+    )

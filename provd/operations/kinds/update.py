@@ -1,0 +1,115 @@
+"""The update of a running member, and the start and end of a maintenance for work on its hardware."""
+
+from attrs import evolve
+
+from provd.domain.activity import Event, NewActivity
+from provd.domain.hosts import Host
+from provd.domain.operations import Departure, Kind, Operation, OperationOptions
+from provd.operations.kinds.definition import Definition, Phase
+from provd.operations.steps import absence, ceph, guests, packages, replication, restart
+from provd.operations.steps.context import Services
+from provd.operations.steps.step import Step
+from provd.store.cluster import departures, safeguards, updates
+from provd.store.host_changes import Change
+
+STARTED = {
+    Kind.UPDATE: Event.UPDATE_STARTED,
+    Kind.MAINTENANCE: Event.MAINTENANCE_REQUESTED,
+    Kind.RETURN: Event.MAINTENANCE_END_REQUESTED,
+}
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    """The departure stays at its first stage, because the member never leaves."""
+    assert options.member is not None, "the checks require it"
+    departures.put(change.db, operation.id, Departure.of(options.member, options))
+    safeguards.put(change.db, operation.id, options.safeguards)
+    updates.begin(change.db, operation.id, may_restart=options.may_restart)
+    message = f"{operation.kind} started by {operation.started_by}"
+    change.note(NewActivity(event=STARTED[operation.kind], message=message, host_id=host.id))
+
+
+def _if_restarted(*steps: Step) -> list[Step]:
+    """`DECIDE_RESTART` adds them."""
+    return [evolve(step, when=lambda _: False) for step in steps]
+
+
+def _if_owed(step: Step) -> Step:
+    """A member that an operator has put into maintenance stays there."""
+    return evolve(step, when=lambda it: it.options.drain and step.name in it.owed)
+
+
+UPDATE = Definition(
+    phases=[
+        Phase(
+            "packages",
+            "Install updates",
+            [absence.WAIT_FOR_TURN, packages.CHECK_UPDATES, packages.INSTALL_UPDATES, restart.DECIDE_RESTART],
+        ),
+        Phase(
+            "turn",
+            "Prepare to restart",
+            _if_restarted(
+                restart.START_MAINTENANCE,
+                absence.MOVE_RUNNING_GUESTS,
+                replication.SUSPEND_REPLICATION,
+                absence.HOLD_CEPH,
+            ),
+        ),
+        Phase("restart", "Restart", _if_restarted(restart.RESTART_MEMBER, restart.WAIT_FOR_BOOT)),
+        Phase(
+            "return",
+            "Return to service",
+            [
+                absence.VERIFY_MEMBER,
+                *_if_restarted(restart.CHECK_KERNEL),
+                _if_owed(ceph.END_NOOUT),
+                _if_owed(replication.RESUME_REPLICATION),
+                _if_owed(guests.END_MAINTENANCE),
+                _if_owed(guests.RETURN_GUESTS),
+                _if_owed(ceph.WAIT_FOR_CEPH),
+            ],
+        ),
+    ],
+    on_start=_start,
+)
+
+MAINTENANCE = Definition(
+    phases=[
+        Phase(
+            "turn",
+            "Empty the member",
+            [
+                absence.WAIT_FOR_TURN,
+                guests.START_MAINTENANCE,
+                absence.MOVE_ALL_GUESTS,
+                replication.SUSPEND_REPLICATION,
+                absence.HOLD_CEPH,
+                absence.CONFIRM_EMPTY,
+            ],
+        )
+    ],
+    on_start=_start,
+)
+
+RETURN = Definition(
+    phases=[
+        Phase(
+            "return",
+            "Return to service",
+            [
+                absence.WAIT_FOR_TURN,
+                absence.VERIFY_MEMBER,
+                _if_owed(ceph.END_NOOUT),
+                _if_owed(replication.RESUME_REPLICATION),
+                evolve(guests.END_MAINTENANCE, when=lambda _: True),
+                _if_owed(guests.RETURN_GUESTS),
+                evolve(ceph.WAIT_FOR_CEPH, when=lambda it: it.options.safeguards.ceph),
+            ],
+        )
+    ],
+    on_start=_start,
+    strict=True,
+)

@@ -1,0 +1,90 @@
+"""Checks the request for an update or a maintenance, and starts it. The steps are in `kinds/update.py`."""
+
+from typing import Annotated
+
+from attrs import frozen
+
+from provd.domain.cluster.renewal import MemberOptions, Window
+from provd.domain.cluster.untested import Untested
+from provd.domain.hosts import HostId
+from provd.domain.installation.restore import Restore
+from provd.domain.operations import Guests, Kind, Operation, OperationOptions, Safeguards
+from provd.operations.runner import Operations
+from provd.preflight.checks.replication import jobs_of
+from provd.preflight.facts import Facts
+from provd.preflight.preflight import PreflightReport
+from provd.preflight.running_member import CheckedMember, MemberChecks
+
+
+@frozen(kw_only=True)
+class MaintenanceRequest:
+    restart_guests: bool = False
+    """Allow provd to shut down guests that cannot migrate live, to move them and to start them again."""
+
+
+@frozen(kw_only=True)
+class UpdateRequest(MaintenanceRequest):
+    restart_hosts: bool = True
+    """False: only install the updates, also if a restart is due."""
+
+
+@frozen(kw_only=True)
+class ClusterUpdateRequest(UpdateRequest):
+    hosts: tuple[HostId, ...] | None = None
+    """Updated in this order. Default: all members that are registered."""
+    window: Annotated[Window, Window.parse] | None = None
+    """Start updates only between these times."""
+
+    @property
+    def restore(self) -> Restore:
+        """An update restores nothing."""
+        return Restore.ESSENTIALS
+
+    @property
+    def accept_untested(self) -> tuple[Untested, ...]:
+        return ()
+
+
+@frozen(eq=False)
+class UpdateStarter:
+    checks: MemberChecks
+    operations: Operations
+
+    async def check(self, host_id: HostId, request: UpdateRequest | MemberOptions) -> CheckedMember:
+        return await self.checks.update(
+            host_id, restart=request.restart_hosts, restart_guests=request.restart_guests
+        )
+
+    async def check_member(self, host_id: HostId, options: MemberOptions) -> tuple[PreflightReport, Facts]:
+        found = await self.check(host_id, options)
+        return found.report, found.facts
+
+    async def start_member(
+        self, host_id: HostId, by: str, options: UpdateRequest | MemberOptions
+    ) -> Operation:
+        """Raises `BlockedByChecks`, like the following methods."""
+        found = await self.check(host_id, options)
+        return await self._start(
+            Kind.UPDATE, found, by, drain=not found.in_maintenance, restart=options.restart_hosts
+        )
+
+    async def start_maintenance(self, host_id: HostId, by: str, request: MaintenanceRequest) -> Operation:
+        found = await self.checks.start_maintenance(host_id, restart_guests=request.restart_guests)
+        return await self._start(Kind.MAINTENANCE, found, by)
+
+    async def end_maintenance(self, host_id: HostId, by: str) -> Operation:
+        return await self._start(Kind.RETURN, await self.checks.end_maintenance(host_id), by)
+
+    async def _start(
+        self, kind: Kind, found: CheckedMember, by: str, *, drain: bool = True, restart: bool = False
+    ) -> Operation:
+        found.report.raise_if_blocked()
+        options = OperationOptions(
+            member=found.facts.member,
+            drain=drain,
+            guests=Guests.RESTART if found.facts.restart_guests else Guests.MOVE,
+            safeguards=Safeguards(ceph=found.updates.ceph),
+            replication=bool(jobs_of(found.facts)),
+            may_restart=restart,
+        )
+        return await self.operations.start(found.report.host_id, kind, by, options)

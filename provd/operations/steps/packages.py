@@ -1,0 +1,170 @@
+"""Installs the updates of a member. apt runs detached there, and provd only follows its output."""
+
+import re
+from collections.abc import Iterator, Sequence
+from contextlib import suppress
+
+import trio
+
+from provd.domain.activity import Event, Level
+from provd.domain.checks import Check, Result
+from provd.domain.cluster.updates import Updates
+from provd.domain.errors import ClusterFailed, DeadlinePassed, UpdateFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import duration
+from provd.operations.steps.context import Context
+from provd.operations.steps.step import Step, Undo
+from provd.store.cluster import updates
+from provd.store.host_changes import Change
+from provd.system.polling import Pauses
+from provd.updates import commands
+from provd.updates.checks import check_updates
+from provd.updates.replies import Log, parse_log
+
+INSTALL_SECONDS = 3 * 3600.0
+ANSWER_SECONDS = 600.0
+"""The member may not answer for so long, while apt restarts its network or its SSH server."""
+POLL_SECONDS = 5.0
+
+UNFINISHED = "provd has not seen its update succeed. Update it again, which waits until apt has ended."
+REPAIR = "On {node}, read /var/log/apt/term.log, and run `dpkg --configure -a`. Then update it again."
+
+
+async def read_updates(context: Context, *, refresh: bool) -> Updates:
+    found = await context.services.member_checks.pending.ask(context.host, refresh=refresh)
+    if isinstance(found, str):
+        raise UpdateFailed(f"provd could not ask {context.node} for its updates: {found}")
+    return found
+
+
+def refuse_if_blocked(checks: Sequence[Check], prefix: str = "") -> None:
+    if blocked := [one for one in checks if one.blocks]:
+        cause = prefix + " ".join(one.message for one in blocked)
+        raise UpdateFailed(cause, advice=[one.advice for one in blocked if one.advice])
+
+
+async def apt_obstacle(context: Context) -> str | None:
+    """None: no packages are being installed on the member."""
+    done = await context.run(commands.idle_command())
+    return f"apt is busy on {context.node}: {done.last_lines}" if done.exit_status != 0 else None
+
+
+async def _check(context: Context) -> str:
+    pauses, reported = Pauses(POLL_SECONDS), ""
+    with trio.move_on_after(commands.LOCK_SECONDS) as waiting:
+        while reason := await apt_obstacle(context):
+            if not reported:
+                await context.report(Event.OPERATION_WAITS, f"waiting, because {reason}")
+            reported = reason
+            await pauses.wait()
+    if waiting.cancelled_caught:
+        raise DeadlinePassed(reported or f"provd cannot log in to {context.node} over SSH")
+    found = await read_updates(context, refresh=True)
+    checks = check_updates(context.node, found)
+    refuse_if_blocked(checks)
+    for one in checks:
+        if one.result is Result.WARNING:
+            await context.report(Event.UPDATE_NOTE, one.message, Level.WARNING)
+    return f"packages to change: {len(found.packages)}"
+
+
+def _run_name(context: Context) -> str:
+    """A restored database uses the numbers of operations again."""
+    return f"{context.operation.id}-{context.operation.started_at:%Y%m%d%H%M%S}"
+
+
+def _logged(context: Context) -> int:
+    return context.fleet.store.read(lambda db: updates.progress(db, context.operation.id)).logged_lines
+
+
+async def _read_log(context: Context, *, wait: bool = True) -> Log | None:
+    """None: the installation has not started, or the member has restarted since."""
+    with trio.move_on_after(ANSWER_SECONDS):
+        done = await context.run(commands.log_command(_run_name(context), _logged(context), wait=wait))
+        return None if done.exit_status == commands.NOT_STARTED else parse_log(done)
+    raise DeadlinePassed(f"{context.node} has not answered over SSH for {duration(ANSWER_SECONDS)}")
+
+
+async def _install(context: Context) -> str:
+    """It holds the membership lock, because packages restart corosync and pve-cluster."""
+    await context.services.membership_lock.acquire(context.operation)
+    if await _read_log(context, wait=False) is None:
+        found = await read_updates(context, refresh=False)
+        refuse_if_blocked(check_updates(context.node, found))
+        if not found.packages:
+            return "there are none"
+        await _start(context, found)
+    with trio.move_on_after(INSTALL_SECONDS):
+        return await _result(context, await _follow(context))
+    raise DeadlinePassed(
+        f"apt still runs on {context.node} after {duration(INSTALL_SECONDS)}. provd does not interrupt it.",
+        advice=["Look at /var/log/apt/term.log there."],
+    )
+
+
+async def _start(context: Context, found: Updates) -> None:
+    await context.owe(INSTALL_UPDATES.name, UNFINISHED)
+    await context.fleet.change(lambda change: updates.set_logged(change.db, context.operation.id, 0))
+    needs_restart = any(one.acts_at_boot for one in found.packages)
+    command = commands.start_command(_run_name(context), found.digest, needs_restart=needs_restart)
+    with trio.move_on_after(ANSWER_SECONDS):  # The next command reports a member that does not answer.
+        if (done := await context.run(command)).exit_status != 0:
+            raise UpdateFailed(f"apt could not be started on {context.node}: {done.last_lines}")
+
+
+async def _follow(context: Context) -> str:
+    """Copy the output to the operation's log. Returns the last state."""
+    while (log := await _read_log(context)) is not None:
+        if log.lines:
+            await _copy(context, log.lines)
+        if log.state != "running" and len(log.lines) < commands.LINES_AT_ONCE:
+            return log.state
+    return "lost"
+
+
+async def _copy(context: Context, lines: Sequence[str]) -> None:
+    total = _logged(context) + len(lines)
+
+    def write(change: Change) -> None:
+        for line in filter(None, lines):
+            change.note(context.activity(Event.UPDATE_OUTPUT, line))
+        updates.set_logged(change.db, context.operation.id, total)
+
+    await context.fleet.change(write)
+
+
+async def _result(context: Context, state: str) -> str:
+    node = context.node
+    said = (await context.run(commands.summary_command(_run_name(context)))).stdout
+    kept = re.findall(r"^Configuration file '(.*)'", said, re.MULTILINE)
+    if kept:
+        message = f"kept your version of {', '.join(kept)}. The new one ends in .dpkg-dist"
+        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
+    if state == "0":
+        return "your configuration files were kept" if kept else ""
+    errors = [one_line(line) for line in said.splitlines() if not line.startswith("Configuration file")]
+    how = "was interrupted" if state == "lost" else f"failed with exit status {one_line(state)}"
+    raise UpdateFailed(f"apt {how} on {node}", evidence=errors[-5:], advice=[REPAIR.format(node=node)])
+
+
+async def _undo_install(context: Context) -> None:
+    """Nothing is undone. The leftover stays unless apt has succeeded."""
+    if context.owes(INSTALL_UPDATES.name):
+        with trio.move_on_after(10), suppress(ClusterFailed):
+            if (log := await _read_log(context, wait=False)) is not None and log.state == "0":
+                await context.resolve(INSTALL_UPDATES.name)
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    if not context.has_done(INSTALL_UPDATES.name):
+        yield f"If apt has started on {context.node}, it runs to its end. provd never interrupts it."
+
+
+CHECK_UPDATES = Step(name="check_updates", title="Check the updates", do=_check)
+INSTALL_UPDATES = Step(
+    name="install_updates",
+    title="Install the updates",
+    do=_install,
+    undo=Undo(_undo_install, 15),
+    on_cancel=_on_cancel,
+)

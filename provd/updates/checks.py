@@ -1,0 +1,102 @@
+"""Whether provd may install what apt plans. Pure functions of what the member has reported."""
+
+from collections import Counter
+from collections.abc import Iterator
+
+from provd.domain.checks import Check, impossible, ok, unknown, warning
+from provd.domain.cluster.updates import Updates
+from provd.domain.text.wording import size
+
+ESSENTIAL = ("proxmox-ve", "pve-manager", "pve-cluster")
+RELEASES = {
+    "proxmox-ve": "Proxmox VE",
+    "pve-manager": "Proxmox VE",
+    "base-files": "Debian",
+    "ceph-base": "Ceph",
+}
+"""The major version of each package is the release of a product."""
+
+RESERVE = 512 << 20
+"""Bytes that must stay free. dpkg unpacks each file beside the old one, and /etc/pve needs the same disk."""
+KERNEL_BYTES = 160 << 20
+"""In /boot, for a kernel with its initramfs."""
+
+PACKAGES, CACHE, BOOT = "/usr", "/var/cache/apt/archives", "/boot"
+REPOSITORIES = "In Proxmox VE, select the node, then Updates → Repositories."
+
+
+def check_updates(name: str, found: Updates) -> list[Check]:
+    checks = [_repositories(name, found), *_plan(name, found)]
+    return [*checks, _space(name, found)] if found.packages else checks
+
+
+def _repositories(name: str, found: Updates) -> Check:
+    if errors := "; ".join(found.repository_errors):
+        subscription = "enterprise.proxmox.com" in errors
+        cause = "The enterprise repository needs a subscription. " if subscription else ""
+        return impossible(
+            "repositories",
+            f"A repository of {name} fails: {errors}.",
+            advice=f"{cause}Correct or disable it. {REPOSITORIES}",
+        )
+    if not found.has_pve_repository:
+        return warning(
+            "repositories",
+            f"{name} has no repository of Proxmox VE, so it only gets other updates.",
+            advice=f"Add one. {REPOSITORIES}",
+        )
+    return ok("repositories", f"All repositories of {name} answer.")
+
+
+def _plan(name: str, found: Updates) -> Iterator[Check]:
+    if errors := "; ".join(found.apt_errors):
+        advice = "Unless apt still runs there, run `dpkg --configure -a` and `apt-get -f install` on it."
+        yield impossible("packages", f"apt cannot update {name}: {errors}.", advice=advice)
+        return
+    removed = [one.name for one in found.packages if not one.new]
+    evidence = ", ".join(str(one) for one in found.packages if one.new)
+    if lost := ", ".join(one for one in removed if one in ESSENTIAL):
+        yield impossible(
+            "packages",
+            f"The update would remove {lost} from {name}.",
+            f"removed: {', '.join(removed)}",
+            f"Usually a repository is missing, or is for another release. {REPOSITORIES}",
+        )
+    elif removed:
+        yield warning("packages", f"The update removes {', '.join(removed)} from {name}.", evidence)
+    elif found.packages:
+        yield ok("packages", f"The update removes no package from {name}.", evidence)
+    if major := next((one for one in found.packages if one.name in RELEASES and one.changes_major), None):
+        product = RELEASES[major.name]
+        yield impossible(
+            "release",
+            f"The update would change the major release of {product} on {name}: {major}.",
+            advice=f"Follow the upgrade guide of {product}, or go back to the repositories of this release.",
+        )
+    if found.held_back:
+        yield warning(
+            "held back",
+            f"apt holds back {found.held_back} of the packages of {name}.",
+            advice="`apt list --upgradable` on it names them.",
+        )
+
+
+def _space(name: str, found: Updates) -> Check:
+    places = {one.path: one for one in found.space}
+    kernels = sum(one.is_kernel for one in found.packages)
+    wanted = {PACKAGES: found.growth + RESERVE, CACHE: found.download, BOOT: kernels * KERNEL_BYTES}
+    needed: Counter[str] = Counter()
+    for path, count in wanted.items():
+        if path in places:
+            needed[places[path].filesystem] += count
+        elif count:
+            return unknown("disk space", f"{name} did not report the free space in {path}.")
+    for place in found.space:
+        if place.free < needed[place.filesystem]:
+            return impossible(
+                "disk space",
+                f"{name} has {size(place.free)} free in {place.path}, but the update needs "
+                f"{size(needed[place.filesystem])}.",
+                advice="Make room, for example with `apt-get clean` and `apt-get autoremove`.",
+            )
+    return ok("disk space", f"{name} has room for the update.", f"{size(places[PACKAGES].free)} free")

@@ -1,0 +1,193 @@
+"""Shell commands that update and restart a member. All of them can be repeated.
+
+PROVD_ROOT is a prefix for paths, so that tests can run them in a directory. On a real node it is empty.
+"""
+
+from shlex import quote
+
+from provd.cluster.ssh.shell import shell
+
+NOT_STARTED = 3
+"""Exit status of `log_command`."""
+LINES_AT_ONCE = 200
+LOCK_SECONDS = 600
+"""How long apt waits for another apt."""
+
+# With PROVD_ROOT, only programs in that directory may run: the others would change the computer of the test.
+_HEAD = """\
+r="${PROVD_ROOT:-}"
+export LC_ALL=C
+umask 022
+fail() { echo "$*" >&2; exit 1; }
+for program in apt-get dpkg systemctl; do
+    case "$(command -v "$program")" in "$r"/*) ;; *) fail "$program was not found in $r/";; esac
+done
+digest() { grep -E '^(Inst|Remv) ' | cut -d ' ' -f 1-4 | sort | cksum | tr ' ' -; }
+"""
+
+# Each line begins with the name of a fact. The last one proves that nothing is missing.
+# GRUB and proxmox-boot-tool start the highest version, unless one is pinned (proxmox-boot-tool(8)).
+_READ = """\
+say() { sed "s/^/$1 /"; }
+errors() { printf '%s\\n' "$2" | grep -E '^(E|Error): ' | say "$1"; echo "$1 apt-get failed"; }
+if [ -n "$1" ]; then
+    tries=30
+    until said="$(apt-get -q -o APT::Update::Error-Mode=any update 2>&1)"; do
+        case "$said" in *"Could not get lock"*) tries=$((tries - 1));; *) tries=0;; esac
+        [ "$tries" -gt 0 ] || { errors repository_error "$said"; break; }
+        sleep 2
+    done
+fi
+if said="$(apt-get -q -s dist-upgrade 2>&1)"; then
+    printf '%s\\n' "$said" | grep -E '^(Inst|Remv) | not upgraded\\.$' | say plan
+    printf '%s\\n' "$said" | digest | say digest
+    apt-get -q -y --print-uris dist-upgrade 2>&1 | grep -E '^(Need to get|After this operation)' | say size
+else
+    errors apt_error "$said"
+fi
+dpkg --audit 2>&1 | sed -n 's/^ \\([^ ][^ ]*\\).*/unfinished \\1/p'
+apt-get indextargets --no-release-info --format '$(COMPONENT)' | sort -u | say component
+for path in /usr /var/cache/apt/archives /boot; do
+    [ ! -d "$r$path" ] || stat -f -c "space $path %i %a %S" "$r$path"
+done
+kernel="$(cat "$r/proc/sys/kernel/osrelease")" || exit
+echo "kernel $kernel"
+cat "$r/etc/kernel/next-boot-pin" "$r/etc/kernel/proxmox-boot-pin" 2>/dev/null | head -n 1 | say pin
+ls "$r/boot" 2>/dev/null | sed -n "s/^vmlinuz-\\(.*-${kernel##*-}\\)\\$/\\1/p" \\
+    | sort -V | tail -n 1 | say newest
+[ ! -e "$r/run/reboot-required" ] && [ ! -e "$r/run/provd-restart-wanted" ] || echo restart
+for service in "$r"/var/lib/ceph/*/ceph-*; do
+    [ ! -d "$service" ] || [ ! -e "$r/etc/pve/ceph.conf" ] || echo ceph
+done
+! grep -qs '^[[:space:]]*device[[:space:]]*{' "$r/etc/pve/corosync.conf" || echo qdevice
+echo end
+"""
+
+# The lock is held until the status is written. apt does not inherit it, because daemons would keep it.
+_INSTALL = f"""\
+{_HEAD}d="$1"
+export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 APT_LISTCHANGES_FRONTEND=none NEEDRESTART_MODE=l
+install() {{
+    apt-get -qq -o DPkg::Lock::Timeout={LOCK_SECONDS} check || return
+    [ "$(apt-get -q -s dist-upgrade | digest)" = "$1" ] \\
+        || {{ echo "E: the available updates have changed since provd checked them"; return 1; }}
+    apt-get -q -y -o DPkg::Lock::Timeout={LOCK_SECONDS} -o Dpkg::Use-Pty=0 \\
+        -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold dist-upgrade || return
+    [ -z "$2" ] || : >"$r/run/provd-restart-wanted"
+}}
+install "$2" "$3" 9>&-
+status=$?
+echo
+echo "$status" >"$d/status"
+"""
+
+# It has its own session and writes to a file, so neither provd nor the connection can interrupt dpkg.
+_START = f"""\
+d="$r/run/$1"
+mkdir -p "$d" && cd / && exec 9>"$d/lock" || exit
+flock -n 9 && [ ! -e "$d/log" ] || exit 0
+trap "" HUP
+: >"$d/log"
+setsid sh -c {quote(_INSTALL)} provd-update "$d" "$2" "$3" >>"$d/log" 2>&1 </dev/null &
+echo $! >"$d/pid"
+"""
+
+# It waits a moment for news. The first line is `running`, `lost`, or the exit status.
+_LOG = f"""\
+d="$r/run/$1" tries="$3"
+[ -e "$d/log" ] || exit {NOT_STARTED}
+while :; do
+    state=running
+    if [ -s "$d/status" ] || flock -n -s "$d/lock" true; then
+        state="$(cat "$d/status" 2>/dev/null || echo lost)"
+    fi
+    lines="$(wc -l <"$d/log")" tries=$((tries - 1))
+    [ "$state" = running ] && [ "$lines" -le "$2" ] && [ "$tries" -gt 0 ] || break
+    sleep 0.2
+done
+echo "$state"
+head -n "$lines" "$d/log" | tail -n "+$(($2 + 1))" | head -n {LINES_AT_ONCE} | cut -b -500
+"""
+
+_SUMMARY = """\
+grep -aE "^(E: |Error: |dpkg: error|Configuration file ')" "$r/run/$1/log" | head -n 50 | cut -b -500
+"""
+
+# `apt-get check` takes the lock of dpkg, which flock(1) cannot see.
+_IDLE = """\
+for lock in "$r"/run/provd-update-*/lock; do
+    [ ! -e "$lock" ] || flock -n -s "$lock" true || fail "an earlier update still runs"
+done
+said="$(apt-get -qq check 2>&1 | grep "Could not get lock")" && fail "${said#E: }"
+:
+"""
+
+# The exit status must arrive before the network goes down.
+_RESTART = f"""\
+[ "$(cat "$r/proc/sys/kernel/random/boot_id")" = "$1" ] || exit 0
+{_IDLE}nohup sh -c 'sleep 0.2; systemctl reboot' >/dev/null 2>&1 </dev/null &
+"""
+
+_RUNNING = """\
+boot="$(cat "$r/proc/sys/kernel/random/boot_id")" || exit
+echo "boot $boot"
+set -- pve-cluster corosync pvedaemon pveproxy pvestatd
+! grep -qs '^[[:space:]]*device[[:space:]]*{' "$r/etc/corosync/corosync.conf" || set -- "$@" corosync-qdevice
+for state in $(systemctl is-active "$@"); do
+    [ "$state" = active ] || echo "stopped $1"
+    shift
+done
+for unit; do echo "stopped $unit"; done
+timeout 30 pvesm status 2>/dev/null | awk '$3 == "active" { print "working storage " $1 }'
+corosync-cfgtool -s 2>/dev/null \\
+    | awk '$1 == "LINK" { link = $3 } $NF == "connected" { print "working corosync link " link }' | sort -u
+! corosync-quorumtool -s 2>/dev/null | grep -q ' A,V,.*(local)' || echo "working the vote of the QDevice"
+echo end
+"""
+
+_VOTES = """\
+corosync-quorumtool -s | sed -n 's/^\\(Total votes\\|Quorum\\): *\\([0-9]*\\).*/\\2/p'
+"""
+
+
+def read_command(*, refresh: bool) -> str:
+    """Print what apt plans. `refresh`: download the package lists first."""
+    return shell(_HEAD + _READ, "refresh" if refresh else "")
+
+
+def start_command(run: str, digest: str, *, needs_restart: bool) -> str:
+    """Begin to install the plan with this digest, unless `run` has begun already."""
+    return shell(_HEAD + _START, _directory(run), digest, "restart" if needs_restart else "")
+
+
+def log_command(run: str, after: int, *, wait: bool = True) -> str:
+    """Print the state of `run`, and its next complete lines."""
+    return shell(_HEAD + _LOG, _directory(run), str(after), "25" if wait else "0")
+
+
+def summary_command(run: str) -> str:
+    """Print the errors of `run`, and the configuration files that dpkg has kept."""
+    return shell(_HEAD + _SUMMARY, _directory(run))
+
+
+def idle_command() -> str:
+    """Fails while packages are being installed, by whomever."""
+    return shell(_HEAD + _IDLE)
+
+
+def restart_command(boot_id: str) -> str:
+    """Restart the member, unless it has restarted since that boot. Fails like `idle_command`."""
+    return shell(_HEAD + _RESTART, boot_id)
+
+
+def running_command() -> str:
+    return shell(_HEAD + _RUNNING)
+
+
+def votes_command() -> str:
+    """Print the present votes and those for a quorum, as corosync counts them now."""
+    return shell(_HEAD + _VOTES)
+
+
+def _directory(run: str) -> str:
+    return f"provd-update-{run}"

@@ -1,0 +1,89 @@
+"""Asks members for their pending updates, and keeps the answers for the pages."""
+
+from collections.abc import Iterable
+from datetime import timedelta
+
+import trio
+from attrs import evolve, field, frozen
+
+from provd.cluster.changes import ClusterAdmin
+from provd.cluster.connection import ClusterConnection
+from provd.domain.cluster.updates import UpdateReport, Updates
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.hosts import Host
+from provd.domain.text.wording import duration
+from provd.store import hosts, operations
+from provd.store.cluster import updates
+from provd.store.database import Db, now
+from provd.store.host_changes import Fleet
+from provd.updates import commands
+from provd.updates.replies import parse_updates
+
+READ_SECONDS = 240.0
+"""apt needs two minutes to give up a repository that does not answer."""
+LOOK_SECONDS = 120.0
+"""Pause between two searches for members that are due."""
+AGAIN = timedelta(hours=6)
+AGAIN_AFTER_FAILURE = timedelta(minutes=30)
+AT_ONCE = 4
+
+
+@frozen(eq=False)
+class PendingUpdates:
+    fleet: Fleet
+    admin: ClusterAdmin
+    connection: ClusterConnection
+    _limit: trio.CapacityLimiter = field(init=False, factory=lambda: trio.CapacityLimiter(AT_ONCE))
+
+    def members(self) -> list[Host]:
+        """The hosts that the cluster listed last time, by name."""
+        names = {one.name.lower() for one in self.connection.remembered()}
+        found = [host for host in self.fleet.store.read(hosts.everyone) if host.hostname.lower() in names]
+        return sorted(found, key=lambda host: host.hostname)
+
+    def last(self, host: Host) -> UpdateReport | None:
+        return self.fleet.store.read(lambda db: updates.report_of(db, host.id))
+
+    async def ask(self, host: Host, *, refresh: bool = True) -> Updates | str:
+        """Returns the reason if the member does not answer. `refresh`: download the package lists first."""
+        found: Updates | str = f"no response within {duration(READ_SECONDS)}"
+        with trio.move_on_after(READ_SECONDS):
+            try:
+                async with self.admin.open_node(host.hostname) as session:
+                    found = parse_updates(await session.run(commands.read_command(refresh=refresh)))
+            except (ClusterFailed, SshFailed) as exc:
+                found = str(exc)
+        last, kept = self.last(host), found
+        if not refresh and isinstance(found, Updates) and last and isinstance(last.updates, Updates):
+            kept = evolve(found, repository_errors=last.updates.repository_errors)
+        report = UpdateReport(at=now(), updates=kept)
+        await self.fleet.store.write(lambda db: updates.put_report(db, host.id, report))
+        return found
+
+    async def ask_all(self, chosen: Iterable[Host]) -> None:
+        """Except those that are busy with an operation."""
+
+        async def ask(host: Host) -> None:
+            def busy(db: Db) -> bool:
+                return operations.active_on(db, host.id) is not None
+
+            async with self._limit:
+                if not self.fleet.store.read(busy):
+                    await self.ask(host)
+
+        async with trio.open_nursery() as nursery:
+            for host in chosen:
+                nursery.start_soon(ask, host)
+
+    async def serve(self) -> None:
+        """Ask each member regularly, until cancelled."""
+        while True:
+            await trio.sleep(LOOK_SECONDS)
+            if self.admin.key is not None:
+                await self.ask_all(host for host in self.members() if _is_due(self.last(host)))
+
+
+def _is_due(last: UpdateReport | None) -> bool:
+    if last is None:
+        return True
+    return abs(now() - last.at) >= (AGAIN if isinstance(last.updates, Updates) else AGAIN_AFTER_FAILURE)

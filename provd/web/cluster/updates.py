@@ -1,0 +1,213 @@
+"""The API of updates and maintenance, and what the pages of hosts and cluster show about them."""
+
+from collections.abc import Iterable, Sequence
+from typing import Annotated, TypedDict
+
+from quart import Blueprint, Response, g
+
+from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.cluster.updates import Updates
+from provd.domain.hosts import Host, HostId
+from provd.domain.operations import Kind, Operation
+from provd.domain.text.wording import capitalized
+from provd.operations.start_update import ClusterUpdateRequest, MaintenanceRequest, UpdateRequest
+from provd.preflight.preflight import PreflightReport
+from provd.store.cluster import maintenance
+from provd.web.cluster.renewal import RenewalStatus, renewal_view
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.rendering import fragment, wants_fragment
+
+DryRun = Annotated[bool, "Only run the checks."]
+
+
+class PackageView(TypedDict):
+    name: str
+    old: str | None
+    """null: it is new."""
+    new: str | None
+    """null: it is removed."""
+
+
+class PendingView(TypedDict):
+    host_id: HostId
+    hostname: str
+    checked_at: Time | None
+    summary: str
+    """For people, like `12 updates`."""
+    packages: Sequence[PackageView] | None
+    """null: unknown."""
+    problem: str | None
+    """Why the packages are unknown, or may be out of date."""
+    kernel: str | None
+    restart_due: bool | None
+    restart_reason: str | None
+    maintenance: bool
+    """An operator has put it into maintenance with provd."""
+
+
+class PendingList(TypedDict):
+    hosts: Sequence[PendingView]
+
+
+class MemberCheckView(TypedDict):
+    host_id: HostId
+    hostname: str
+    verdict: Result
+    """`blocked`, `warning` or `ok`."""
+    message: str
+    checks: Sequence[CheckView]
+    pending: PendingView
+
+
+class MemberCheckList(TypedDict):
+    hosts: Sequence[MemberCheckView]
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("updates", __name__, url_prefix="/api")
+    starter, pending = parts.update_starter, parts.pending_updates
+
+    def checked(reports: Iterable[PreflightReport], *, updates: bool) -> Response | None:
+        if not wants_fragment():
+            return None
+        views = [check_view(parts, one) for one in reports]
+        return fragment("cluster/update-checks.html", checked=views, updates=updates)
+
+    @api.get("/hosts/<id:host_id>/updates")
+    @endpoint
+    async def show_host_updates(host_id: HostId) -> PendingView:
+        """Show the pending updates of a member as of the last check, and whether a restart is due."""
+        return pending_view(parts, parts.fleet.host(host_id))
+
+    @api.get("/cluster/updates")
+    @endpoint
+    async def list_updates() -> PendingList:
+        """List the pending updates of all registered members as of the last check."""
+        return {"hosts": pending_views(parts)}
+
+    @api.post("/cluster/updates")
+    @endpoint
+    async def check_updates() -> PendingList:
+        """Let all registered members download their package lists now. Installs nothing."""
+        await parts.cluster_connection.member()  # This finds the members.
+        await pending.ask_all(pending.members())
+        return {"hosts": pending_views(parts)}
+
+    @api.post("/hosts/<id:host_id>/update")
+    @endpoint
+    async def update_host(
+        host_id: HostId, body: UpdateRequest, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | MemberCheckView | Response:
+        """Install the updates of a member. If they need a restart, its guests move away and back.
+
+        An update that is blocked gets status 409 with the blocking `checks`.
+        """
+        if not dry_run:
+            return _started(await starter.start_member(host_id, g.actor, body))
+        report = (await starter.check(host_id, body)).report
+        return checked([report], updates=True) or check_view(parts, report)
+
+    @api.post("/cluster/update")
+    @endpoint
+    async def update_cluster(
+        body: ClusterUpdateRequest, *, dry_run: DryRun = False
+    ) -> Accepted[RenewalStatus] | MemberCheckList | Response:
+        """Update members one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
+        renewer = parts.cluster_renewer
+        if not dry_run:
+            await renewer.start(body, g.actor, Kind.UPDATE)
+            return Accepted({"renewal": renewal_view(parts)})
+        reports = [report for report, _ in await renewer.check(body, Kind.UPDATE)]
+        return checked(reports, updates=True) or {"hosts": [check_view(parts, one) for one in reports]}
+
+    @api.post("/hosts/<id:host_id>/maintenance")
+    @endpoint
+    async def start_maintenance(
+        host_id: HostId, body: MaintenanceRequest, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | MemberCheckView | Response:
+        """Move the guests of a member away, so that you can switch it off."""
+        if not dry_run:
+            return _started(await starter.start_maintenance(host_id, g.actor, body))
+        report = (await starter.checks.start_maintenance(host_id, restart_guests=body.restart_guests)).report
+        return checked([report], updates=False) or check_view(parts, report)
+
+    @api.delete("/hosts/<id:host_id>/maintenance")
+    @endpoint
+    async def end_maintenance(host_id: HostId) -> Accepted[OperationView]:
+        """Verify a member that is in maintenance, and bring its guests back."""
+        return _started(await starter.end_maintenance(host_id, g.actor))
+
+    return api
+
+
+def _started(operation: Operation) -> Accepted[OperationView]:
+    return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+
+
+def check_view(parts: Parts, report: PreflightReport) -> MemberCheckView:
+    return {
+        "host_id": report.host_id,
+        "hostname": report.hostname,
+        "verdict": report.verdict,
+        "message": report.message,
+        "checks": checks_view(report.checks),
+        "pending": pending_view(parts, parts.fleet.host(report.host_id)),
+    }
+
+
+def pending_views(parts: Parts) -> list[PendingView]:
+    return [pending_view(parts, host) for host in parts.pending_updates.members()]
+
+
+def member_view(parts: Parts, host: Host) -> PendingView | None:
+    """None: the host is no member, or provd has no SSH key for it."""
+    names = {one.name.lower() for one in parts.cluster_connection.remembered()}
+    can_ask = parts.cluster_access.credentials.key is not None and host.hostname.lower() in names
+    return pending_view(parts, host) if can_ask else None
+
+
+def pending_view(parts: Parts, host: Host) -> PendingView:
+    last = parts.pending_updates.last(host)
+    view: PendingView = {
+        "host_id": host.id,
+        "hostname": host.hostname,
+        "checked_at": rfc3339(last.at) if last is not None else None,
+        "summary": "Not checked yet" if last is None else "Unknown",
+        "packages": None,
+        "problem": None,
+        "kernel": None,
+        "restart_due": None,
+        "restart_reason": None,
+        "maintenance": parts.store.read(lambda db: maintenance.is_on(db, host.id)),
+    }
+    if last is None:
+        return view
+    if isinstance(found := last.updates, str):
+        view["problem"] = f"provd could not ask it: {found}."
+        return view
+    if not found.apt_errors:
+        view["packages"] = [
+            {"name": one.name, "old": one.old or None, "new": one.new or None} for one in found.packages
+        ]
+    view["summary"], view["problem"], view["kernel"] = _summary(found), _problem(found), found.kernel
+    view["restart_due"] = bool(found.restart_due)
+    view["restart_reason"] = f"{capitalized(found.restart_due)}." if found.restart_due else None
+    return view
+
+
+def _summary(found: Updates) -> str:
+    if count := len(found.packages):
+        return "1 update" if count == 1 else f"{count} updates"
+    if found.apt_errors or found.repository_errors or not found.has_pve_repository:
+        return "Unknown"
+    return f"{found.held_back} held back" if found.held_back else "Up to date"
+
+
+def _problem(found: Updates) -> str | None:
+    if found.repository_errors:
+        return f"A repository fails: {found.repository_errors[0]}."
+    if found.apt_errors:
+        return f"apt fails: {found.apt_errors[0]}."
+    return None if found.has_pve_repository else "It has no repository of Proxmox VE."
