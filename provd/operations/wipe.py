@@ -106,7 +106,7 @@ class DiskWipe:
                 break
             silent_since = max(began, wipe.heard_at or began)
             last = self.network_start.trail.last_of(context.host.mac)
-            restarted = last is not None and last.at > (wipe.heard_at or began)
+            restarted = last is not None and last.at >= (wipe.heard_at or began)
             left = silent_since + (RESTARTED_FOR if restarted else SILENT_FOR) - now()
             if left <= timedelta():
                 raise WipeFailed(
