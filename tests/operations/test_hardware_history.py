@@ -39,7 +39,7 @@ def equip(lab: Lab, memory_mib: int, disks: Mapping[str, str], *, started: float
     write_file(root / "proc/meminfo", f"MemTotal: {memory_mib * 1024} kB\n")
     os.utime(root / "proc/meminfo", (time.time() - started,) * 2)
     for name, serial in disks.items():
-        udev = f"DEVNAME=/dev/{name}\nID_MODEL=Samsung_SSD_980\nID_SERIAL_SHORT={serial}\n"
+        udev = f"SUBSYSTEM=block\nDEVNAME=/dev/{name}\nID_MODEL=Samsung_SSD_980\nID_SERIAL_SHORT={serial}\n"
         write_file(root / "run/udev" / name, udev)
 
 

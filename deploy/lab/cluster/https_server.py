@@ -208,14 +208,15 @@ class Server:
                 context = self.tls()
             except OSError:
                 return  # the client has left, or the node has no certificate yet
-            # Errors of a client only affect its own connection.
-            with suppress(trio.BrokenResourceError, h11.RemoteProtocolError):
+            try:
                 if dropped:
                     while await stream.receive_some():
                         pass  # a firewall drops packets silently
                     return
                 tls = trio.SSLStream(stream, context, server_side=True, https_compatible=True)
                 await self._serve_http(tls)
+            except* (trio.BrokenResourceError, h11.RemoteProtocolError):
+                pass  # Errors of a client only affect its own connection, also in a terminal's nursery.
 
     def _is_dropped(self, peer: str) -> bool:
         state = self._cluster.read()
