@@ -112,4 +112,7 @@ async def _kill(shell: trio.Process) -> None:
 
 
 async def serve_terminal(stream: trio.abc.Stream, received: bytes, root: Path) -> None:
-    await Terminal(stream, Connection(ConnectionType.SERVER, trailing_data=received)).serve(root)
+    try:
+        await Terminal(stream, Connection(ConnectionType.SERVER, trailing_data=received)).serve(root)
+    except* trio.BrokenResourceError:  # The client has left before it read the last prompt.
+        pass

@@ -31,6 +31,7 @@ def latest(db: Db, host_id: HostId) -> OperationId | None:
     row = db.execute(
         """SELECT max(id) FROM inspections CROSS JOIN operations ON id = operation_id
             WHERE host_id = ?""",
+        (host_id,),
     ).fetchone()
     return OperationId(row[0]) if row[0] is not None else None
 
