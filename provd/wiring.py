@@ -68,8 +68,10 @@ from provd.operations.onboarding.import_members import MemberImporter
 from provd.operations.rebuild import RebuildStarter
 from provd.operations.registration import HostRegistry
 from provd.operations.renew_cluster import ClusterRenewer
+from provd.operations.replace import ReplaceStarter
 from provd.operations.runner import open_operations
 from provd.operations.sequence import Sequencer
+from provd.operations.snapshots import RegularSnapshots
 from provd.operations.start_update import UpdateStarter
 from provd.operations.start_wipe import WipeStarter
 from provd.operations.steps.context import Services
@@ -79,6 +81,8 @@ from provd.preflight.comeback import ComebackReader
 from provd.preflight.last_check import LastCheck
 from provd.preflight.member_reader import MemberReader
 from provd.preflight.protection import Protection
+from provd.preflight.replacement.collect import ReplacementReader
+from provd.preflight.replacement.old_machine import OldMachines
 from provd.preflight.restoration import RestorationReader
 from provd.preflight.running_member import MemberChecks
 from provd.profile.apply import HostProfiles
@@ -145,6 +149,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         create = ClusterCreation(access, membership_lock, admin)
         profiles = HostProfiles(server_types)
         old_system = OldSystem(admin, seal, connection, store, profiles)
+        old_machines = OldMachines(member_machines, power)
         live_system = await trio.to_thread.run_sync(build_system)
         installer_access = InstallerAccess(
             config,
@@ -191,6 +196,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 create=create,
                 profiles=profiles,
                 old_system=old_system,
+                old_machines=old_machines,
                 last_check=LastCheck(preflight),
                 member_checks=member_checks,
                 membership_lock=membership_lock,
@@ -255,6 +261,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 fleet=fleet,
                 settings=settings,
             )
+            monitor = ClusterMonitor(access, config.ssh, connection, member_keys, fleet, importer.follow)
             yield Parts(
                 config=config,
                 settings=settings,
@@ -296,6 +303,17 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     survey=connection.survey,
                 ),
                 decommission_starter=decommission_starter,
+                replace_starter=ReplaceStarter(
+                    fleet=fleet,
+                    reader=ReplacementReader(
+                        config=config, preflight=preflight, old_system=old_system, old_machines=old_machines
+                    ),
+                    passwords=passwords,
+                    operations=operations,
+                ),
+                snapshots=RegularSnapshots(
+                    fleet=fleet, access=access, monitor=monitor, old_system=old_system
+                ),
                 wipe_starter=WipeStarter(
                     fleet=fleet,
                     protection=protection,
@@ -307,9 +325,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 old_system=old_system,
                 passwords=passwords,
                 cluster_connection=connection,
-                cluster_monitor=ClusterMonitor(
-                    access, config.ssh, connection, member_keys, fleet, importer.follow
-                ),
+                cluster_monitor=monitor,
                 member_machines=member_machines,
                 cluster_access=access,
                 boot_scripts=BootScripts(

@@ -28,8 +28,10 @@ from provd.cli.machines import machine
 from provd.cli.operations import operation
 from provd.cli.output import print_checks
 from provd.cli.power import boot_once, power, trust_bmc
+from provd.cli.replace import replace
 from provd.cli.settings import settings
 from provd.cli.setup import setup
+from provd.cli.snapshots import snapshots
 from provd.cli.status import status
 from provd.cli.system_disks import disks
 from provd.cli.updates import maintenance, update_cluster, update_host, updates
@@ -121,7 +123,18 @@ def man_page() -> None:
     click.echo(render(provd), nl=False)
 
 
-for command in (power, boot_once, trust_bmc, wipe, leftovers, repair, update_host, maintenance):
+for command in (
+    power,
+    boot_once,
+    trust_bmc,
+    wipe,
+    leftovers,
+    repair,
+    replace,
+    snapshots,
+    update_host,
+    maintenance,
+):
     host.add_command(command)
 for command in (inspect, install):
     host.add_command(command)

@@ -26,7 +26,9 @@ from provd.web.hosts import (
     inspection,
     power,
     removal,
+    replace,
     running_system,
+    snapshots,
 )
 from provd.web.hosts import api as hosts_api
 from provd.web.http import assets, compression, errors, idempotency, request_security
@@ -120,6 +122,8 @@ def create_app(parts: Parts) -> QuartTrio:
         app.register_blueprint(page.blueprint(parts, pages))
     app.register_blueprint(settings_api.blueprint(parts))
     app.register_blueprint(settings_page.blueprint(parts, pages))
+    for page in (replace, snapshots):
+        app.register_blueprint(page.blueprint(parts))
     app.register_blueprint(deprecated_routes.blueprint(parts))
     app.register_blueprint(assets.blueprint())
     app.register_blueprint(api_docs.blueprint(app, pages, parts.config.dashboard_url))

@@ -38,8 +38,10 @@ from provd.operations.onboarding.import_members import MemberImporter
 from provd.operations.rebuild import RebuildStarter
 from provd.operations.registration import HostRegistry
 from provd.operations.renew_cluster import ClusterRenewer
+from provd.operations.replace import ReplaceStarter
 from provd.operations.runner import Operations
 from provd.operations.sequence import Sequencer
+from provd.operations.snapshots import RegularSnapshots
 from provd.operations.start_update import UpdateStarter
 from provd.operations.start_wipe import WipeStarter
 from provd.preflight.protection import Protection
@@ -79,6 +81,8 @@ class Parts:
     machine_adder: MachineAdder
     cluster_renewer: ClusterRenewer
     decommission_starter: DecommissionStarter
+    replace_starter: ReplaceStarter
+    snapshots: RegularSnapshots
     wipe_starter: WipeStarter
     protection: Protection
     old_system: OldSystem

@@ -3,12 +3,13 @@
 from collections.abc import Mapping
 
 from provd.domain.operations import Kind
-from provd.operations.kinds import inspection, rebuild, removal, repair, update
+from provd.operations.kinds import inspection, rebuild, removal, repair, replace, update
 from provd.operations.kinds.definition import Definition
 
 KINDS: Mapping[Kind, Definition] = {
     Kind.REBUILD: rebuild.REBUILD,
     Kind.REJOIN: rebuild.REJOIN,
+    Kind.REPLACE: replace.REPLACE,
     Kind.DECOMMISSION: removal.DECOMMISSION,
     Kind.WIPE: removal.WIPE,
     Kind.INSPECTION: inspection.INSPECTION,

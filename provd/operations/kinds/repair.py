@@ -9,7 +9,7 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, OperationOptions
 from provd.operations.kinds.definition import Definition, Phase
-from provd.operations.steps import ceph, guests, qdevice, replication, restore, set_up
+from provd.operations.steps import backups, ceph, dead_member, guests, qdevice, replication, restore, set_up
 from provd.operations.steps.context import Services
 from provd.operations.steps.step import Step
 from provd.store import leftovers
@@ -18,6 +18,9 @@ from provd.store.host_changes import Change
 SET_UP = (set_up.NETWORK, set_up.DATA_DISKS, set_up.PROFILE, ceph.START_CEPH, set_up.FINISH_PROFILE)
 
 REPAIRS = (
+    dead_member.RENEW_KEY,
+    dead_member.REVOKE_KEYS,
+    dead_member.SHARE_KEY,
     restore.PACKAGES,
     restore.FILES,
     restore.NETWORK,
@@ -31,6 +34,7 @@ REPAIRS = (
     guests.END_MAINTENANCE,
     guests.RETURN_GUESTS,
     ceph.WAIT_FOR_CEPH,
+    backups.RESTORE_GUESTS,
 )
 """The steps that can resolve a leftover on a running member, in order."""
 

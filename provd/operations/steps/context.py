@@ -24,6 +24,7 @@ from provd.operations.network_start import NetworkStart
 from provd.operations.wipe import DiskWipe
 from provd.preflight.last_check import LastCheck
 from provd.preflight.protection import Protection
+from provd.preflight.replacement.old_machine import OldMachines
 from provd.preflight.running_member import MemberChecks
 from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
@@ -55,6 +56,7 @@ class Services:
     create: ClusterCreation
     profiles: HostProfiles
     old_system: OldSystem
+    old_machines: OldMachines
     last_check: LastCheck
     member_checks: MemberChecks
     membership_lock: MembershipLock

@@ -1,5 +1,8 @@
 """For each kind of operation, a host that needs all its steps, and an operator who follows provd's advice."""
 
+import sqlite3
+from contextlib import closing
+
 import trio
 
 from deploy.lab.cluster import qdevice
@@ -8,7 +11,9 @@ from deploy.lab.machine import data_disks, packages
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Phase
 from provd.domain.operations import Kind
+from provd.operations.kinds.registry import KINDS
 from provd.operations.kinds.repair import REPAIRS
+from provd.store import leftovers
 from timeouts import TIMEOUT
 
 NAME, HOST, NODEID = "pve3", "/api/hosts/1", 9
@@ -17,6 +22,8 @@ DISKS = gpu_node("02:00:00:00:02:03", "127.0.0.1").disks
 
 class Scenario:
     """A running member with guests. `prepare` makes its kind of operation possible, `start` starts one."""
+
+    is_dead = False
 
     def __init__(self, world):
         self.world = world
@@ -130,6 +137,35 @@ class Rejoin(Rebuild):
         await self.post("rejoin")
 
 
+class Replace(Rebuild):
+    """The system disk dies before each attempt. The guests stay on the node, because HA is not simulated."""
+
+    disks = 0
+
+    async def rebuild(self):
+        if self.world.member_states().get(NAME):
+            await self.world.client.post(f"{HOST}/snapshots")  # A half-restored system is refused.
+        with self.world.cluster.edit() as state:
+            for guest in state.guests:
+                guest.status = "stopped"
+        await self.world.power_off(self.machine)
+        self.disks += 1
+        self.machine.replace_disk("nvme0n1", serial=f"NEWDISK{self.disks}")
+        await self.post("replace", {"old_system_is_off": True, "force": ["ha"], "accept_untested": ["ceph"]})
+        self.is_dead = True
+
+    async def assist(self):
+        if self.is_dead and self.world.rows("SELECT state FROM hosts") == [("pxe_ready",)]:
+            self.is_dead = False
+            self.world.power_on(self.machine)
+
+    async def recover(self):
+        if self.is_dead:
+            await self.rebuild()
+            await self.wait()
+        await super().recover()
+
+
 class Repair(Rebuild):
     async def prepare(self):
         if not await self.leftovers():
@@ -139,12 +175,22 @@ class Repair(Rebuild):
             await self.wait()
             for unused in self.faults.iterdir():
                 unused.unlink()
+                if unused.name in KINDS[Kind.REPLACE].steps.keys() - KINDS[Kind.REBUILD].steps.keys():
+                    self.leave_behind(unused.name)
+
+    def leave_behind(self, step):
+        """Like a replacement."""
+        with closing(sqlite3.connect(self.world.database, timeout=TIMEOUT)) as db, db:
+            leftovers.put(db, 1, step, "The test has left this.")
 
     async def start(self):
         await self.post("repair")
 
 
 class Profile(Repair):
+    def leave_behind(self, step):
+        """It has none of these steps."""
+
     async def start(self):
         await self.post("apply-profile")
 
@@ -254,6 +300,7 @@ class Wipe(Decommission):
 SCENARIOS = {
     Kind.REBUILD: Rebuild,
     Kind.REJOIN: Rejoin,
+    Kind.REPLACE: Replace,
     Kind.REPAIR: Repair,
     Kind.PROFILE: Profile,
     Kind.DECOMMISSION: Decommission,

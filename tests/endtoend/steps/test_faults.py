@@ -124,7 +124,7 @@ async def check_promises(scenario):
         )
         for guest in cluster.guests:
             assert guest.node == NAME or str(guest.vmid) in " ".join(left.values())
-        if state == "ready":
+        if state == "ready" and not scenario.is_dead:
             assert cluster.nodes[NAME].online
             assert cluster.nodes[NAME].qdevice or "connect_qdevice" in left
             assert left or all(is_in_use(machine, disk) for disk in scenario.data)

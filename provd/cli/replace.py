@@ -1,0 +1,148 @@
+"""The command that replaces a dead member."""
+
+import sys
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import Blocked
+from provd.cli.forecast import untested_option
+from provd.cli.operations import finish
+from provd.cli.output import (
+    confirm,
+    host_argument,
+    output_option,
+    password_option,
+    print_checks,
+    print_json,
+    wait_option,
+    yes_option,
+)
+from provd.domain.installation.restore import Restore
+
+
+def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple[str, ...]) -> dict[str, str]:
+    cards = dict(pair.partition("=")[::2] for pair in pairs)
+    if len(cards) < len(pairs) or not all(cards) or not all(cards.values()):
+        raise click.BadParameter("give each old name once, like eno1=52:54:00:12:34:56")
+    return cards
+
+
+@click.command()
+@host_argument
+@click.option("--mac", help="The boot card of another machine. Default: the same machine with a new disk.")
+@click.option(
+    "--card",
+    "cards",
+    multiple=True,
+    metavar="NAME=MAC",
+    callback=_parse_cards,
+    help="The card that takes an old name. Repeat it for all cards. Default: provd's proposal.",
+)
+@click.option("--serial", help="The serial number of that machine, so that it needs no confirmation.")
+@click.option(
+    "--trust-first-machine", is_flag=True, help="The first machine that answers needs no confirmation."
+)
+@click.option("--type", "server_type", help="The server type of that machine. Default: that of the host.")
+@click.option(
+    "--disk",
+    "disks",
+    multiple=True,
+    metavar="SERIAL",
+    help="Install on this disk. Can be repeated. Default: the configured one if blank, else provd asks.",
+)
+@click.option("--old-system-is-off", is_flag=True, help="Your word that the old system is off and stays off.")
+@click.option("--lower-expected-votes", is_flag=True, help="Give quorum back to the other one of two nodes.")
+@click.option(
+    "--restore-guest",
+    "restore_guests",
+    type=int,
+    multiple=True,
+    metavar="VMID",
+    help="Restore this guest from its newest backup. Can be repeated.",
+)
+@click.option("--snapshot", type=int, metavar="ID", help="The snapshot to restore. Default: the newest.")
+@click.option(
+    "--restore",
+    type=click.Choice([one.value for one in Restore]),
+    help="What the node gets back from its snapshot. Default: everything.",
+)
+@untested_option
+@click.option("--force", is_flag=True, help="Start although checks are blocked, if they can be overridden.")
+@click.option("--dry-run", is_flag=True, help="Only show the checks, the cards and the fate of each guest.")
+@password_option
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def replace(
+    client: Client,
+    host: str,
+    force: bool,
+    dry_run: bool,
+    password: str | None,
+    waits: bool,
+    yes: bool,
+    output: str,
+    **options: object,
+) -> None:
+    """Replace a dead member with a new disk or another machine.
+
+    It comes back with its name, address, node ID and the settings of its last snapshot. The cluster gets a
+    new corosync key, so that the old system stays out.
+    """
+    path = f"/api/hosts/{client.host(host)['id']}/replace"
+    body: Json = {name: value for name, value in options.items() if value} | {"cluster_password": password}
+    report = client.post(path, body, dry_run="true")
+    if not dry_run and not yes and sys.stdin.isatty() and (answers := _ask(report, body)):
+        body |= answers
+        report = client.post(path, body, dry_run="true")
+    if dry_run and output == "json":
+        print_json(report)
+    else:
+        _print_plan(report, err=not dry_run)
+    if report["verdict"] == "blocked" and not (force and report["overridable"]):
+        advice = " To replace it anyway, use --force." if report["overridable"] else ""
+        raise Blocked(report["message"] + advice, report["checks"])
+    print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
+    if dry_run:
+        click.echo(report["message"], err=True)
+        return
+    erased = ", ".join(body.get("disks", ())) or "a blank disk, or one that you select later"
+    confirm(
+        f"This locks the old {report['hostname']} out of its cluster, and erases {erased}. Continue?", yes
+    )
+    if report["cards"]:
+        body["cards"] = {card["name"]: card["mac"] for card in report["cards"] if card["mac"]}
+    body["snapshot"] = report["snapshot"]
+    body["force"] = [check["name"] for check in report["checks"] if check["overridable"]] if force else []
+    finish(client, client.post(path, body), waits, output)
+
+
+def _ask(report: Json, body: Json) -> Json:
+    """What only the operator can say. `--yes` does not answer this."""
+    messages = {check["name"]: check["message"] for check in report["checks"]}
+    questions = (
+        ("needs_word", "old_system_is_off", "old system", "Is the old system off, and does it stay off?"),
+        ("needs_lower_votes", "lower_expected_votes", "quorum", "Lower the expected votes?"),
+    )
+    return {
+        field: True
+        for need, field, check, question in questions
+        if report[need] and not body.get(field) and click.confirm(f"{messages[check]}\n{question}", err=True)
+    }
+
+
+def _print_plan(report: Json, *, err: bool) -> None:
+    cards = [f"{one['name']} (was {one['old_mac']}): {one['mac'] or 'no card'}" for one in report["cards"]]
+    guests = [
+        f"{one['vmid']} {one['name']}".rstrip()
+        + f": {one['message']}"
+        + (f" --restore-guest {one['vmid']} restores it." if one["backup"] else "")
+        for one in report["guests"]
+    ]
+    disks = list(report["new_disks"].values())
+    for title, lines in (("Network cards", cards), ("Disks of the new machine", disks), ("Guests", guests)):
+        if lines:
+            click.secho(f"{title}:", bold=True, err=err)
+            click.echo("\n".join(f"  {line}" for line in lines), err=err)

@@ -1,0 +1,117 @@
+"""Shell commands that remove what a dead node has left in its cluster, and restore its guests.
+
+This module only builds the commands. All of them can be repeated.
+"""
+
+from collections.abc import Iterable
+
+from provd.cluster.ssh.shell import shell
+
+# On a member. A key is found by its content too, because its comment can be anything. Proxmox VE reuses the
+# TLS key in the directory of a node, and needs a certificate for each node that it lists.
+_REVOKE = """\
+pve="${PROVD_ROOT:-}/etc/pve" name="$1"
+keys="$pve/priv/authorized_keys"
+shift
+umask 077
+awk -v own="root@$name" -v bodies="$*" '
+    BEGIN { split(bodies, list, " "); for (i in list) old[list[i]] }
+    { for (i = 1; i <= NF; i++) if ($i in old) next }
+    $NF != own' "$keys" >"$keys.provd-new" || exit
+mv -f "$keys.provd-new" "$keys" || exit
+[ -n "$name" ] || exit 0
+grep -qi " name: $name\\$" "$pve/corosync.conf" || rm -f "$pve/nodes/$name"/pve-ssl.*
+"""
+
+_ROOT_KEY = 'cut -d " " -f 2 "${PROVD_ROOT:-}/root/.ssh/id_rsa.pub"'
+
+# On a member. `pveceph mon destroy` works only on the monitor's own node, and `create` refuses a name or an
+# address that ceph.conf still has (pve-manager 9.2, API2/Ceph/MON.pm and MDS.pm).
+_FORGET_CEPH = r"""
+conf="${PROVD_ROOT:-}/etc/pve/ceph.conf"
+[ -e "$conf" ] || exit 0
+export CEPH_CONF="$conf"
+for daemon; do
+    case "$daemon" in
+        mon.*) timeout 60 ceph mon remove "${daemon#*.}" >&2 || exit;;
+        *) timeout 60 ceph auth rm "$daemon" >&2 || exit;;
+    esac
+done
+awk -v daemons=" $* " '
+    /^[ \t]*\[.*\][ \t]*$/ { name = $0; gsub(/[][ \t]/, "", name); old = index(daemons, " " name " ") }
+    NR == FNR { if (old && /^[ \t]*(public|mon)[_ ]addr/) { sub(/.*= */, ""); gone[$1] }; next }
+    old { next }
+    /^[ \t]*mon[_ ]host[ \t]*=/ {
+        rest = $0; sub(/^[^=]*=/, "", rest); sub(/=.*/, "=")
+        while (match(rest, /\[v[12]:[^ ;]*\/[0-9]+\]|[^ \t,;]+/)) {
+            word = substr(rest, RSTART, RLENGTH); rest = substr(rest, RSTART + RLENGTH); keep = 1
+            plain = word; gsub(/[][]/, "", plain)
+            for (ip in gone)
+                if (plain == ip || index(plain, ":" ip ":") || index(word, ip ":") == 1 && ip !~ /:/ ||
+                    index(word, "[" ip "]")) keep = 0
+            if (keep) $0 = $0 " " word
+        }
+    }
+    { print }' "$conf" "$conf" >"$conf.provd-new" && cat "$conf.provd-new" >"$conf" && rm "$conf.provd-new"
+"""
+
+# On the new node. Without --force, Proxmox VE never frees or overwrites a disk. It needs an unused ID then,
+# so the configuration steps aside, and comes back after a failure. Nothing is printed before the end, because
+# a program that writes to a closed connection dies.
+_GUEST = """\
+kind="$1" vmid="$2" pve="${PROVD_ROOT:-}/etc/pve"
+[ "$kind" = lxc ] && directory=lxc || directory=qemu-server
+conf="$pve/nodes/$(hostname)/$directory/$vmid.conf" rules="$pve/firewall/$vmid.fw"
+saved="$conf.before-restore"
+exec 9>"${PROVD_ROOT:-}/var/lock/provd-guest-$vmid"
+flock 9
+put_back() {
+    [ ! -e "$conf" ] || mv -f "$conf" "$conf.failed-restore"
+    mv "$saved" "$conf"
+    [ ! -e "$rules.before-restore" ] || mv -f "$rules.before-restore" "$rules"
+}
+"""
+_SETTLE = f"""{_GUEST}\
+[ -e "$saved" ] || exit 0
+if [ ! -e "$conf" ] || grep -q '^lock: *create' "$conf"; then put_back; fi
+"""
+_RESTORE = f"""{_GUEST}\
+backup="$3" storage="$4"
+[ "$(cksum <"$conf")" = "$5" ] || {{ echo "its configuration has just changed"; exit 1; }}
+[ ! -e "$saved" ] || mv "$saved" "$saved-$(date +%s)" || exit
+[ ! -e "$rules" ] || cat "$rules" >"$rules.before-restore" || exit
+mv "$conf" "$saved" || exit
+if [ "$kind" = lxc ]; then
+    said="$(pct restore "$vmid" "$backup" --storage "$storage" 2>&1 9>&-)"
+else
+    said="$(qmrestore "$backup" "$vmid" 2>&1 9>&-)"
+fi && exit
+put_back
+echo "$said" | tail -n 3
+exit 1
+"""
+
+
+def revoke_command(node: str, root_keys: Iterable[str]) -> str:
+    """Make the root SSH keys and the TLS key of a dead node worthless. Without `node`, only `root_keys`."""
+    return shell(_REVOKE, node, *root_keys)
+
+
+def root_key_command() -> str:
+    """Print the public SSH key of root, without type and comment."""
+    return shell(_ROOT_KEY)
+
+
+def forget_ceph_command(daemons: Iterable[str]) -> str:
+    """Remove daemons like `mon.pve3` from Ceph. OSDs stay."""
+    return shell(_FORGET_CEPH, *daemons)
+
+
+def settle_command(kind: str, vmid: int) -> str:
+    """Wait for a running restore of the guest, and put its configuration back after an interrupted one."""
+    return shell(_SETTLE, kind, str(vmid))
+
+
+def restore_command(kind: str, vmid: int, backup: str, storage: str, checksum: str) -> str:
+    """`checksum` is of the configuration whose disks were found missing. `storage` is for a container."""
+    return shell(_RESTORE, kind, str(vmid), backup, storage, checksum)

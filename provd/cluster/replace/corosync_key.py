@@ -1,0 +1,122 @@
+"""Gives the cluster a new corosync key. A removed node that has the old one could still get back in.
+
+Corosync reads /etc/corosync/authkey when one member tells all to reload, and they switch together. A member
+with another file drops out then. So the files are exchanged only after each member has received the new one.
+"""
+
+import secrets
+from base64 import b64encode
+from collections.abc import Mapping, Sequence
+from contextlib import AsyncExitStack
+
+import trio
+
+from provd.cluster.changes import ClusterAdmin
+from provd.cluster.ssh.shell import shell
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.system.ssh import Session
+
+KEY_BYTES = 256
+PREPARE_SECONDS = 60.0
+SWITCH_SECONDS = 15.0
+
+_KEY = 'key="${PROVD_ROOT:-}/etc/corosync/authkey"\numask 277\n'
+
+_RECEIVE = f"""{_KEY}\
+IFS= read -r new && rm -f "$key.provd-new" && echo "$new" | base64 -d >"$key.provd-new" || exit
+[ "$(wc -c <"$key.provd-new")" -ge 128 ] || {{ echo "the key is incomplete" >&2; exit 1; }}
+sync "$key.provd-new"
+"""
+
+# After an interrupted attempt, the backup still has the key that corosync uses.
+_EXCHANGE = f"""{_KEY}\
+[ -e "$key.provd-old" ] || ln "$key" "$key.provd-old" || exit
+mv -f "$key.provd-new" "$key" && sync "${{key%/*}}"
+"""
+_REVERT = f"""{_KEY}\
+rm -f "$key.provd-new"
+[ ! -e "$key.provd-old" ] || [ "$key.provd-old" -ef "$key" ] || mv -f "$key.provd-old" "$key" || exit
+rm -f "$key.provd-old"
+"""
+_FINISH = f'{_KEY}rm -f "$key.provd-old"\n'
+_RELOAD = "corosync-cfgtool -R >&2"
+
+_READ = f"""{_KEY}\
+base64 -w 0 "$key" && echo && base64 -w 0 "${{PROVD_ROOT:-}}/etc/pve/corosync.conf"
+"""
+
+# Corosync also ends if it has missed a change of corosync.conf.
+_CATCH_UP = f"""{_RECEIVE}\
+conf="${{key%/*}}/corosync.conf"
+IFS= read -r text && (umask 022 && echo "$text" | base64 -d >"$conf.provd-new") || exit
+mv -f "$conf.provd-new" "$conf" && mv -f "$key.provd-new" "$key" && systemctl restart corosync
+"""
+
+
+async def renew_key(admin: ClusterAdmin, members: Sequence[str]) -> None:
+    """`members` are all that are online. The caller holds the membership lock. Raises `ClusterFailed`."""
+    line = b64encode(secrets.token_bytes(KEY_BYTES)) + b"\n"
+    async with AsyncExitStack() as stack:
+        sessions: dict[str, Session] = {}
+        with trio.move_on_after(PREPARE_SECONDS) as preparing:
+            for name in members:
+                try:
+                    sessions[name] = await stack.enter_async_context(admin.open_node(name))
+                except SshFailed as exc:
+                    raise ClusterFailed(f"{name} cannot get a new corosync key: {exc}") from exc
+                await _run(name, sessions[name], _RECEIVE, line)
+        if preparing.cancelled_caught:
+            raise ClusterFailed(f"the members did not get a new corosync key within {PREPARE_SECONDS:.0f} s")
+        await _switch(sessions)
+
+
+async def _switch(sessions: Mapping[str, Session]) -> None:
+    """A cancellation waits, so that it does not leave the members with different files."""
+    if problem := await _on_all(sessions, _EXCHANGE):
+        left = await _on_all(sessions, _REVERT)
+        advice = f"Make /etc/corosync/authkey the same on all members before corosync reloads: {left}"
+        raise ClusterFailed(f"the corosync key was not changed: {problem}", advice=[advice] if left else [])
+    first = next(iter(sessions))
+    if problem := await _on_all({first: sessions[first]}, _RELOAD):
+        raise ClusterFailed(f"all members have the new key, but corosync has not loaded it: {problem}")
+    if problem := await _on_all(sessions, _FINISH):
+        raise ClusterFailed(f"corosync has the new key, but a copy of the old one is left: {problem}")
+
+
+async def _on_all(sessions: Mapping[str, Session], script: str) -> str:
+    """Returns the errors."""
+    problems = {name: f"{name} did not answer in time" for name in sessions}
+
+    async def run(name: str) -> None:
+        try:
+            await _run(name, sessions[name], script)
+            del problems[name]
+        except ClusterFailed as exc:
+            problems[name] = str(exc)
+
+    with trio.move_on_after(SWITCH_SECONDS, shield=True):
+        async with trio.open_nursery() as nursery:
+            for name in sessions:
+                nursery.start_soon(run, name)
+    return "; ".join(problems.values())
+
+
+async def catch_up(admin: ClusterAdmin, name: str) -> None:
+    """Give a member that was offline the key and the configuration. Raises `ClusterFailed`."""
+    files = "\n".join((await admin.run(shell(_READ), avoid=name)).stdout.split())
+    try:
+        with trio.fail_after(PREPARE_SECONDS):
+            async with admin.open_node(name) as session:
+                await _run(name, session, _CATCH_UP, f"{files}\n".encode())
+    except (SshFailed, trio.TooSlowError) as exc:
+        raise ClusterFailed(f"{name}: {str(exc) or 'it does not answer'}") from exc
+
+
+async def _run(name: str, session: Session, script: str, stdin: bytes = b"") -> None:
+    try:
+        done = await session.run(shell(script), stdin)
+    except SshFailed as exc:
+        raise ClusterFailed(f"{name}: {exc}") from exc
+    if done.exit_status != 0:
+        raise ClusterFailed(f"{name}: {one_line(done.stderr.strip()) or f'exit status {done.exit_status}'}")

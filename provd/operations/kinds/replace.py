@@ -1,0 +1,61 @@
+"""The replacement of a dead member: a rebuild from its snapshot, after the old system was locked out."""
+
+from attrs import evolve
+
+from provd.domain.cluster.snapshot import Membership, NodeFacts
+from provd.domain.hosts import Host
+from provd.domain.operations import Departure, Operation, OperationOptions
+from provd.operations.kinds.definition import Phase
+from provd.operations.kinds.rebuild import REBUILD, prepare_installation
+from provd.operations.steps import backups, dead_member, leave
+from provd.operations.steps.context import Services
+from provd.operations.steps.step import Step
+from provd.store.cluster import departures, replacements, safeguards, snapshots
+from provd.store.host_changes import Change
+
+LOCK_OUT = (dead_member.RENEW_KEY, dead_member.REMOVE_DEAD, dead_member.REVOKE_KEYS, dead_member.FORGET_CEPH)
+"""The key comes first: without it, the old system cannot return while the expected votes are lowered."""
+
+
+def _start(
+    services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
+) -> None:
+    db, member, replacement = change.db, options.member, options.replacement
+    assert member is not None
+    assert replacement is not None
+    prepare_installation(services, change, host, operation, options)
+    replacements.put(db, operation.id, replacement)
+    departures.put(db, operation.id, Departure.of(member, options))
+    safeguards.put(db, operation.id, options.safeguards)
+    if replacement.snapshot_id is not None:
+        own = snapshots.copy(db, replacement.snapshot_id, operation.id)
+    else:
+        own = snapshots.add(db, host.id, operation.id, NodeFacts(), change.at)
+    snapshots.pin(db, host.id, own)
+    pinned = snapshots.pinned(db, host.id)
+    assert pinned is not None
+    entry = Membership(nodeid=member.nodeid or None, votes=member.votes, links=dict(member.links))
+    snapshots.set_facts(db, own, evolve(pinned.facts, membership=entry, restore=options.restore))
+
+
+def _instead_of(step: Step) -> tuple[Step, ...]:
+    if step is leave.LEAVE:
+        return LOCK_OUT
+    return () if step is leave.LEAVE_OFFLINE else (step,)
+
+
+_, *_INSTALL, _JOIN, _READY = (
+    evolve(phase, steps=[new for step in phase.steps for new in _instead_of(step)])
+    for phase in REBUILD.phases
+)
+
+REPLACE = evolve(
+    REBUILD,
+    phases=[
+        Phase("turn", "Check the old system", [dead_member.CONFIRM_DEAD]),
+        *_INSTALL,
+        evolve(_JOIN, steps=[*_JOIN.steps, dead_member.SHARE_KEY, backups.RESTORE_GUESTS]),
+        _READY,
+    ],
+    on_start=_start,
+)

@@ -1,0 +1,241 @@
+"""Makes sure that a dead member stays out of its cluster, and gives its place to the new machine."""
+
+from collections.abc import Iterator
+from functools import partial
+
+import trio
+from attrs import evolve
+
+from provd.cluster.replace import commands
+from provd.cluster.replace.corosync_key import catch_up, renew_key
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.replacement import NewMachine, Replacement
+from provd.domain.errors import CannotInstall, ClusterFailed, Conflict
+from provd.domain.lifecycle import SETTLED
+from provd.domain.machines.power import PowerState, WakeOnLan
+from provd.domain.operations import Stage
+from provd.operations.steps.boot import offer_installer
+from provd.operations.steps.ceph import START_CEPH
+from provd.operations.steps.context import Context
+from provd.operations.steps.step import Step
+from provd.preflight.replacement.collect import find_candidate
+from provd.preflight.replacement.old_machine import votes_to_lower
+from provd.store import hosts, leftovers, operations
+from provd.store.cluster import departures, members, replacements, snapshots
+from provd.store.host_changes import Change
+from provd.store.machines import identities
+
+ONLINE_SECONDS = 60.0
+POLL_SECONDS = 1.0
+COMMAND_SECONDS = 300.0
+
+
+def replacement_of(context: Context) -> Replacement:
+    """That of the running replacement."""
+    return context.fleet.store.read(lambda db: replacements.of_host(db, context.host_id))[0]
+
+
+async def _confirm_dead(context: Context) -> None:
+    """One transaction takes the membership lock, changes the machine and offers the installer."""
+    if context.host.state in SETTLED:
+        lock = context.services.membership_lock
+        await lock.acquire(context.operation, partial(_obstacle, context), partial(_take_over, context))
+
+
+async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
+    """Raises `CannotInstall` if the old system may run: the operation may have waited since its checks."""
+    replacement, node = replacement_of(context), context.node
+    life = await context.services.old_machines.look(context.host)
+    cluster = await context.services.admin.cluster(context.password, avoid=node)
+    entry = cluster.node(node)
+    if life.answers or (entry is not None and entry.online):
+        raise CannotInstall(f"{node} runs again, so nothing was changed.")
+    if not replacement.declared_off and life.power is not PowerState.OFF:
+        raise CannotInstall(f"No power driver reports {node} as off any more, so nothing was changed.")
+    if not cluster.quorate and not (replacement.lower_votes and votes_to_lower(cluster, node)):
+        return f"the cluster has no quorum: bring {', '.join(cluster.without_node(node).offline)} back"
+    return None
+
+
+def _take_over(context: Context, change: Change) -> None:
+    db, replacement = change.db, replacement_of(context)
+    departures.set_stage(db, context.operation.id, Stage.RELEASED)
+    if replacement.machine is not None:
+        _change_machine(context, change, replacement.machine)
+    hosts.set_server_type(db, context.host_id, replacement.server_type)
+    if replacement.disks:
+        hosts.set_options(
+            db, context.host_id, evolve(hosts.get(db, context.host_id).options, disks=replacement.disks)
+        )
+    leftovers.put(db, context.host_id, RENEW_KEY.name, "Its old system still has the corosync key.")
+    leftovers.put(
+        db, context.host_id, REVOKE_KEYS.name, "The SSH key of its old system still opens all members."
+    )
+    if context.safeguards.ceph:
+        leftovers.put(db, context.host_id, START_CEPH.name, "Its Ceph services are not running.")
+        leftovers.put(
+            db, context.host_id, FORGET_CEPH.name, "Ceph still lists the services of its old system."
+        )
+    if replacement.restores:
+        asked = ", ".join(str(one.vmid) for one in replacement.restores)
+        leftovers.put(db, context.host_id, RESTORE_GUESTS, f"These guests are to be restored: {asked}.")
+    offer_installer(context.services, change, hosts.get(db, context.host_id), context.operation)
+
+
+def _change_machine(context: Context, change: Change, machine: NewMachine) -> None:
+    """Raises `Conflict` if the machine has become a host that is in use."""
+    db, host = change.db, hosts.get(change.db, context.host_id)
+    candidate = find_candidate(db, host, machine.mac)
+    if candidate is not None and (spare := candidate.spare) is not None:
+        if busy := operations.busy(db, spare):
+            raise Conflict(busy)
+        hosts.remove(db, spare.id)
+        change.note(context.activity(Event.HOST_CONFIGURED, f"removed the spare host {spare.hostname}"))
+    hosts.set_machine(db, host.id, machine.mac)
+    identities.put(db, host.id, machine.identity)
+    if (pinned := snapshots.pinned(db, host.id)) is not None:
+        cards = {one.name: str(one.mac) for one in machine.cards}
+        snapshots.set_facts(db, pinned.id, evolve(pinned.facts, cards=cards))
+    mapping = "".join(f", {one.name} is {one.mac}" for one in machine.cards)
+    message = f"{host.hostname} now boots from {machine.mac} instead of {host.mac}{mapping}"
+    change.note(context.activity(Event.HOST_CONFIGURED, message))
+    server_type = context.services.profiles.server_types.current.get(replacement_of(context).server_type)
+    drivers = host.options.power or (server_type.power if server_type is not None else ())
+    if not all(isinstance(one, WakeOnLan) for one in drivers):
+        hosts.set_options(db, host.id, evolve(host.options, power=(WakeOnLan(),)))
+        message = (
+            "its power drivers would start the old machine, so it has Wake-on-LAN until you set new ones"
+        )
+        change.note(context.activity(Event.HOST_CONFIGURED, message, Level.WARNING))
+
+
+async def _renew_key(context: Context) -> str:
+    admin = context.services.admin
+    await context.services.membership_lock.acquire(context.operation)
+    cluster = await admin.cluster(context.password, avoid=context.node)
+    if context.must_leave and (entry := cluster.node(context.node)) is not None and entry.online:
+        raise CannotInstall(f"{context.node} runs again. Switch it off, or mark the host as ready.")
+    if offline := ", ".join(cluster.without_node(context.node).offline):
+        await context.owe(
+            SHARE_KEY.name, f"These members were offline and need the new corosync key: {offline}."
+        )
+    online = [node.name for node in cluster.nodes if node.online]
+    await renew_key(admin, online)
+    if not context.must_leave:
+        await context.services.membership_lock.release(context.operation)
+    message = f"{', '.join(online)} got a new corosync key: the old system of {context.node} stays out"
+    await context.report(Event.CLUSTER_KEY_RENEWED, message)
+    return ", ".join(online)
+
+
+async def _remove(context: Context) -> None:
+    """`leave_when_offline` lowers the expected votes if that is needed, so the permission is checked here."""
+    services = context.services
+    cluster = await services.admin.cluster(context.password, avoid=context.node)
+    if not cluster.quorate and not replacement_of(context).lower_votes:
+        raise ClusterFailed("The cluster has lost its quorum.", advice=["Replace the host again."])
+    await services.leave.leave_when_offline(context)
+
+
+async def _revoke_keys(context: Context) -> str:
+    admin = context.services.admin
+    cluster = await admin.cluster(context.password, avoid=context.node)
+    past = context.fleet.store.read(lambda db: replacements.of_host(db, context.host_id))
+    keys, sharing = {one.root_key for one in past} - {""}, []
+    for node in (one for one in cluster.nodes if one.online):
+        with trio.fail_after(COMMAND_SECONDS):
+            async with admin.open_node(node.name) as session:
+                if (own := (await session.run(commands.root_key_command())).stdout.strip()) in keys:
+                    keys.remove(own)
+                    sharing.append(node.name)
+    entry = cluster.node(context.node)
+    is_back = entry is not None and entry.online  # Then the name belongs to the new system.
+    await admin.run(
+        commands.revoke_command("" if is_back else context.node, sorted(keys)), avoid=context.node
+    )
+    if sharing:
+        message = f"{', '.join(sharing)} has the same /root/.ssh/id_rsa as the old system: give it a new one"
+        raise context.incomplete(Event.CLUSTER_FILES_REMAIN, message)
+    return "its root SSH key and its TLS key"
+
+
+async def _forget_ceph(context: Context) -> str:
+    snapshot, admin = context.snapshot, context.services.admin
+    kinds = snapshot.facts.ceph.daemons if snapshot is not None else ()
+    daemons = [kind if "." in kind else f"{kind}.{context.node}" for kind in kinds]
+    if not daemons:
+        return "there are none"
+    try:
+        with trio.fail_after(COMMAND_SECONDS):
+            await admin.run(commands.forget_ceph_command(daemons), avoid=context.node)
+    except (ClusterFailed, trio.TooSlowError) as exc:
+        cause = str(exc) or "it did not answer"
+        message = f"remove {', '.join(daemons)} from Ceph and from ceph.conf yourself: {cause}"
+        raise context.incomplete(Event.CLUSTER_FILES_REMAIN, message) from exc
+    return ", ".join(daemons)
+
+
+async def _share_key(context: Context) -> str:
+    if not context.owes(SHARE_KEY.name):
+        return "all members were online"
+    admin, problems = context.services.admin, []
+    offline = (await admin.cluster(context.password)).without_node(context.node).offline
+    for name in offline:
+        try:
+            _require_trusted(context, name)
+            await catch_up(admin, name)
+            await _until_online(context, name)
+        except ClusterFailed as exc:
+            problems.append(str(exc))
+    if problems:
+        message = f"start these members, then repair {context.node}: {'; '.join(problems)}"
+        raise context.incomplete(Event.CLUSTER_KEY_MISSED, message)
+    return ", ".join(offline)
+
+
+def _require_trusted(context: Context, name: str) -> None:
+    """The key opens the cluster, so no unknown machine gets it, and none that is being replaced."""
+    read = context.fleet.store.read
+    pinned = any(one.name == name and one.ssh_host_keys for one in read(members.everyone))
+    for host in read(hosts.everyone):
+        if host.hostname == name.lower():
+            if host.state not in SETTLED or read(partial(snapshots.pinned, host_id=host.id)) is not None:
+                raise ClusterFailed(f"{name}: provd has not finished with it")
+            pinned = pinned or bool(read(partial(hosts.host_keys, host_id=host.id)))
+    if not pinned:
+        raise ClusterFailed(
+            f"{name}: provd does not know its SSH host key, so copy /etc/corosync to it yourself"
+        )
+
+
+async def _until_online(context: Context, name: str) -> None:
+    with trio.move_on_after(ONLINE_SECONDS):
+        while True:
+            if name not in (await context.services.admin.cluster(context.password, avoid=name)).offline:
+                return
+            await trio.sleep(POLL_SECONDS)
+    raise ClusterFailed(f"{name}: it has the key, but stays offline")
+
+
+def _on_cancel(context: Context) -> Iterator[str]:
+    if context.has_done(RENEW_KEY.name):
+        yield f"The old system of {context.node} stays locked out of the cluster."
+    if context.has_left:
+        yield f"{context.node} stays removed from the cluster. The configurations of its guests stay."
+
+
+RESTORE_GUESTS = "restore_guests"
+
+CONFIRM_DEAD = Step(name="confirm_dead", title="Make sure that the old system is off", do=_confirm_dead)
+RENEW_KEY = Step(
+    name="renew_key", title="Give the cluster a new corosync key", do=_renew_key, on_cancel=_on_cancel
+)
+REMOVE_DEAD = Step(name="remove_dead", title="Remove the dead member", do=_remove)
+REVOKE_KEYS = Step(name="revoke_keys", title="Revoke the keys of the old system", do=_revoke_keys)
+FORGET_CEPH = Step(
+    name="forget_ceph",
+    title="Remove its old Ceph services",
+    do=_forget_ceph,
+    when=lambda it: it.options.safeguards.ceph,
+)
+SHARE_KEY = Step(name="share_key", title="Give the key to members that were offline", do=_share_key)

@@ -1,0 +1,1 @@
+"""What the replacement of a dead member would do, checked before anything changes."""

@@ -1,0 +1,250 @@
+"""Whether a dead member can be replaced. The checks of a rebuild say whether its successor can join."""
+
+from collections import Counter
+
+from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
+from provd.domain.cluster.cluster import Survey
+from provd.domain.cluster.fates import Fate
+from provd.domain.cluster.untested import Untested
+from provd.domain.disks.recognition import is_called
+from provd.domain.disks.resolution import UnclearDisk, resolve
+from provd.domain.machines.power import PowerState
+from provd.domain.text.wording import capitalized, duration
+from provd.preflight.facts import listed
+from provd.preflight.preflight import PreflightReport, run_checks
+from provd.preflight.replacement.facts import ReplacementFacts
+from provd.preflight.replacement.guests import missing_disks
+from provd.preflight.replacement.old_machine import votes_to_lower
+from provd.profile.restore import network
+
+OLD_SYSTEM, QUORUM = "old system", "quorum"
+
+_RUNNING_MEMBER = frozenset({"disks", "settings", "ceph redundancy"})
+"""These checks of a rebuild need a member that runs."""
+
+
+def old_system(facts: ReplacementFacts) -> Check:
+    name, life = facts.name, facts.life
+    if facts.member is not None and facts.member.online:
+        return impossible(OLD_SYSTEM, f"{name} is online in the cluster.", advice="Rebuild it instead.")
+    if life.answers:
+        message = f"{name} still runs: its API answers, although the cluster has no contact with it."
+        return impossible(OLD_SYSTEM, message, advice="Repair its network or corosync, or switch it off.")
+    if life.power is PowerState.OFF:
+        return ok(OLD_SYSTEM, f"{life.driver} reports that {name} is off.")
+    if not facts.request.old_system_is_off:
+        return impossible(
+            OLD_SYSTEM,
+            f"{name} is offline, but it may still run guests and write to shared storage.",
+            f"{life.driver} reports that it is on" if life.driver else "no power driver reports its state",
+            "Switch it off or take its old system disk out. Then confirm that: in the dialog, with "
+            "`--old-system-is-off`, or with `old_system_is_off` in the API.",
+        )
+    if life.power is PowerState.ON and facts.candidate is not None:
+        advice = "Switch it off. Override this check only if that driver now controls the new machine."
+        return blocked(OLD_SYSTEM, f"{life.driver} reports that the old machine is on.", advice=advice)
+    return ok(OLD_SYSTEM, f"You have confirmed that the old system of {name} is off.")
+
+
+def access(facts: ReplacementFacts) -> Check | None:
+    if facts.survey is None:
+        return impossible("member", f"{facts.name} is not in a cluster.", advice="Rebuild it instead.")
+    if facts.cluster is None:
+        return impossible("member", "provd cannot replace a member while the cluster does not respond.")
+    if facts.member is None and facts.snapshot is None:
+        return impossible("member", f"{facts.name} has never been a member.", advice="Rebuild it instead.")
+    if not facts.newcomer.credentials.ssh_key:
+        message = "provd needs its own SSH key to give the cluster a new corosync key."
+        return impossible("member", message, advice="Set credentials.cluster_ssh_key_file.")
+    return None
+
+
+def quorum(facts: ReplacementFacts) -> Check | None:
+    if (cluster := facts.cluster) is None:
+        return None
+    votes = f"{cluster.votes_without()} of {cluster.expected_votes} votes present, {cluster.quorum} needed"
+    if cluster.quorate:
+        return ok(QUORUM, f"The cluster has quorum without {facts.name}.", votes)
+    rest = cluster.without_node(facts.name)
+    if not (lowered := votes_to_lower(cluster, facts.name)):
+        missing = listed([*rest.offline, *([] if cluster.qdevice_online else ["the QDevice"])])
+        return impossible(
+            QUORUM, "The cluster has no quorum.", votes, f"Bring {missing or 'more votes'} back."
+        )
+    survivors = listed([node.name for node in rest.nodes])
+    message = (
+        f"{survivors} has no quorum without {facts.name}. provd can lower the expected votes "
+        f"(`pvecm expected {lowered}`). Then {survivors} decides alone, and HA may start guests of "
+        f"{facts.name} there. If {facts.name} still ran them, their shared disks would be destroyed."
+    )
+    if facts.request.lower_expected_votes:
+        return warning(QUORUM, message, votes)
+    advice = (
+        "Allow it: in the dialog, with `--lower-expected-votes`, or with `lower_expected_votes` in the API."
+    )
+    return impossible(QUORUM, message, votes, advice)
+
+
+def new_key(facts: ReplacementFacts) -> Check | None:
+    if facts.cluster is None:
+        return None
+    if offline := listed(facts.cluster.with_back(facts.newcomer.away).without_node(facts.name).offline):
+        return blocked(
+            "corosync key",
+            f"These members are offline, and would miss the new corosync key: {offline}.",
+            advice=f"Start them first. Otherwise they stay out of the cluster until you repair {facts.name}.",
+        )
+    if facts.cluster.qdevice_votes:
+        return warning(
+            "corosync key",
+            "A new corosync key keeps the old system out of the cluster, but it can still ask the QDevice "
+            "for its vote.",
+            advice="Erase its system disk before it is connected to the network again.",
+        )
+    return ok("corosync key", "All members get a new corosync key, so that the old system stays out.")
+
+
+def snapshot(facts: ReplacementFacts) -> Check:
+    if facts.snapshot is None or facts.old is None:
+        problem = f"cannot be read: {facts.unread}" if facts.unread else "is missing"
+        return blocked(
+            "snapshot",
+            f"The snapshot of {facts.name} {problem}. It would get only its name, node ID and profile back.",
+            advice="Before you override this, set its option `address` and the `network` of its profile.",
+        )
+    age = duration(max(0, (facts.newcomer.at - facts.snapshot.taken_at).total_seconds()))
+    return ok("snapshot", f"{facts.name} gets the settings of snapshot {facts.snapshot.id}, saved {age} ago.")
+
+
+def cards(facts: ReplacementFacts) -> Check | None:
+    if facts.candidate is None or facts.old is None:
+        return None
+    newcomer, seen = facts.newcomer, facts.candidate.inspected
+    mapping = listed([f"{name} is {mac}" for name, mac in facts.cards.items()], 16)
+    advice = (
+        "Choose another mapping."
+        if seen
+        else "Inspect the machine first, or enter the addresses of its cards."
+    )
+    configured = None if isinstance(newcomer.plan, str) else newcomer.plan.management_nic
+    mac = next((one.mac for one in seen.links if one.name == configured), None) if seen else None
+    ports = network.management_ports(facts.old) & {one.name for one in facts.old_cards}
+    if ports and (mac or newcomer.host.mac) not in map(facts.cards.get, ports):
+        message = (
+            f"The installer sets the address up on {mac or newcomer.host.mac}, so this card has to take the "
+            f"name {' or '.join(sorted(ports))}."
+        )
+        return blocked("cards", message, mapping, "Choose another mapping, or let it boot from another card.")
+    if missing := sorted(network.used_cards(facts.old) - facts.cards.keys()):
+        message = f"No card takes the name {listed(missing)}, which the network of {facts.name} uses."
+        return blocked("cards", message, mapping, advice)
+    if seen is None and len(facts.cards) > 1:
+        return warning("cards", f"provd has not seen the cards of this machine: {mapping}.")
+    return ok("cards", f"{mapping}. Connect each card to the network of its name.")
+
+
+def disks(facts: ReplacementFacts) -> Check | None:
+    selection, named = facts.disk_selection, facts.request.disks
+    if isinstance(facts.newcomer.plan, str):
+        return None
+    if not named and not selection.expects_list:
+        message = "provd cannot inspect the machine, so it could erase a data disk."
+        return impossible("disks", message, advice="Name the new system disk by its serial number.")
+    if not named:
+        message = f"provd erases {listed(selection.names)} only if it is blank. Otherwise it asks first."
+        return ok("disks", message)
+    if data := [
+        one
+        for one in facts.old_disks
+        if one.contents and not one.system and any(is_called(one, name) for name in named)
+    ]:
+        message = f"This data disk of {facts.name} would be erased: {listed([one.detailed for one in data])}."
+        return blocked("disks", message, advice="Name the new system disk.")
+    try:
+        chosen = resolve(named, facts.new_disks) if facts.new_disks is not None else ()
+    except UnclearDisk as exc:
+        return impossible(
+            "disks", f"{capitalized(str(exc))}.", listed([one.detailed for one in facts.new_disks or ()])
+        )
+    if any(is_called(one, name) for one in facts.old_disks if one.system for name in named):
+        message = f"The old system disk of {facts.name} would be erased, with the guests that are on it."
+        return blocked("disks", message, advice="If it still works, copy them first.")
+    if chosen and all(one.blank for one in chosen):
+        return ok("disks", f"{listed([one.detailed for one in chosen])} is blank, and gets the system.")
+    return warning("disks", f"{listed([one.detailed for one in chosen] or named)} will be erased.")
+
+
+def data_disks(facts: ReplacementFacts) -> Check | None:
+    data = [one for one in facts.old_disks if one.contents and not one.system]
+    if not data:
+        return None
+    if missing := missing_disks(data, facts.old_disks, facts.new_disks):
+        message = f"The new machine does not have {listed([one.detailed for one in missing])}."
+        return warning("data disks", message, advice="Move them to it, and inspect it again.")
+    described = listed([one.detailed for one in data])
+    if facts.new_disks is None:
+        return warning("data disks", f"These disks are used again if they are in the machine: {described}.")
+    return ok("data disks", f"These disks are used again: {described}.")
+
+
+def guests(facts: ReplacementFacts) -> Check | None:
+    if facts.cluster is None or (facts.member is not None and facts.member.online):
+        return None
+    if isinstance(facts.guests, str):
+        message = f"provd could not read the guests of {facts.name}."
+        return unknown("guests", message, facts.guests, "Run `provd cluster check`, and check again.")
+    counts = Counter(one.fate for one in facts.guests)
+    summary = ", ".join(f"{counts[fate]} {fate.replace('_', ' ')}" for fate in Fate if counts[fate])
+    if counts[Fate.REPLICA]:
+        return warning(
+            "guests",
+            f"Some guests have only a replica left ({summary}).",
+            advice="To use one, move the guest's configuration from /etc/pve/nodes/"
+            f"{facts.name} to the directory of the member with the replica, and start it there.",
+        )
+    if counts.keys() & {Fate.BACKUP, Fate.UNKNOWN, Fate.LOST}:
+        return warning("guests", f"Some guests may have no disks ({summary}). Their configurations stay.")
+    return ok("guests", f"No guest is lost ({summary})." if summary else f"{facts.name} has no guests.")
+
+
+def ha(facts: ReplacementFacts) -> Check | None:
+    survey = facts.survey
+    if not isinstance(survey, Survey) or facts.member is None or facts.member.online:
+        return None
+    if survey.ha_services is None:
+        return facts.newcomer.unreadable("ha", "provd could not read the HA services.", "ha_services")
+    waiting = [
+        str(one)
+        for one in survey.ha_services
+        if one.node == facts.member.name and one.state in ("started", "fence")
+    ]
+    if not waiting or survey.cluster is None or not survey.cluster.quorate:
+        return None
+    message = f"HA has not recovered {listed(waiting)} yet."
+    return blocked("ha", message, advice="That takes about three minutes. Check again then.")
+
+
+def ceph(facts: ReplacementFacts) -> Check | None:
+    if not facts.ceph.release:
+        return None
+    message = (
+        f"{facts.name} ran Ceph. provd creates its monitor and manager again, and starts the OSDs that are "
+        "in the machine. This was not tested with real Ceph."
+    )
+    return facts.newcomer.untested(Untested.CEPH, message, f"Ceph {facts.ceph.release}")
+
+
+CHECKS = (access, old_system, quorum, new_key, snapshot, cards, disks, data_disks, guests, ha, ceph)
+
+
+def run_replacement_checks(facts: ReplacementFacts) -> PreflightReport:
+    own = [result for check in CHECKS if (result := check(facts)) is not None]
+    names = _RUNNING_MEMBER | {one.name for one in own}
+    inherited = [one for one in run_checks(facts.newcomer).checks if one.name not in names]
+    return PreflightReport(
+        host_id=facts.host.id,
+        hostname=facts.name,
+        at=facts.newcomer.at,
+        checks=(*own, *inherited),
+        participle="replaced",
+    )

@@ -1,0 +1,223 @@
+"""Collects the facts for a replacement. What a rebuild reads from the member comes from its snapshot."""
+
+from collections.abc import Mapping, Sequence
+
+import trio
+from attrs import evolve, frozen
+
+from provd.cluster.status.risks import Risks
+from provd.config.provisioning import Config
+from provd.domain.cluster.cluster import Survey
+from provd.domain.cluster.recognition import recognize
+from provd.domain.cluster.replacement import check_cards, propose_cards
+from provd.domain.cluster.snapshot import Snapshot
+from provd.domain.disks.names import Form, form_of
+from provd.domain.errors import Conflict, Invalid, ProfileFailed, StoreError, StoreUnavailable
+from provd.domain.hosts import Host, HostId, Mac
+from provd.domain.installation.restore import Restore
+from provd.domain.lifecycle import State
+from provd.domain.machines.hardware import Hardware, Link
+from provd.domain.machines.identity import parse_label
+from provd.installer.answer import ASSUMED_RELEASE
+from provd.installer.plan import plan_or_reason
+from provd.preflight.collect import Preflight
+from provd.preflight.facts import Facts, Restoration
+from provd.preflight.replacement.facts import Candidate, ReplacementFacts, ReplaceRequest
+from provd.preflight.replacement.guests import FateReader
+from provd.preflight.replacement.old_machine import OldMachines
+from provd.profile.old_system import OldSystem
+from provd.profile.restore import network
+from provd.profile.restore.changes import machine_of
+from provd.profile.restore.settings import Settings
+from provd.store import hosts
+from provd.store.cluster import member_machines, snapshots
+from provd.store.database import Db
+from provd.store.machines import inspections
+
+
+@frozen(kw_only=True, eq=False)
+class ReplacementReader:
+    config: Config
+    preflight: Preflight
+    old_system: OldSystem
+    old_machines: OldMachines
+
+    async def collect(self, host_id: HostId, request: ReplaceRequest) -> ReplacementFacts:
+        """Raises `Invalid`, `NotFound`, and `Conflict` if the other machine is in use."""
+        read = self.old_system.store.read
+        host = read(lambda db: hosts.get(db, host_id))
+        _check_request(host, request)
+        candidate = read(lambda db: find_candidate(db, host, request.mac))
+        snapshot = read(lambda db: _snapshot(db, host, request.snapshot))
+        old, unread = await self._open(snapshot)
+        old_cards = [Link(name, Mac(mac)) for mac, name in network.cards(old).items()] if old else []
+        new_host = self._new_host(host, request, old)
+        cards = self._cards(new_host, request, candidate, old, old_cards)
+        facts = await self.preflight.collect(host_id, request.cluster_password, drain=False)
+        newcomer = self._as_newcomer(facts, new_host, candidate, request)
+        if snapshot is not None and old is not None:
+            macs = {name: str(mac) for name, mac in cards.items()}
+            restore = request.restore or (snapshot.facts.restore if snapshot.pinned else Restore.EVERYTHING)
+            mapped = old if candidate is None else network.with_cards(old, macs)
+            links = facts.member.links if facts.member is not None else snapshot.facts.membership.links
+            restoration = Restoration(
+                restore=restore,
+                plan=self.old_system.plan(new_host, mapped, restore),
+                links=links,
+                script_problem=facts.restoration.script_problem,
+            )
+            ceph = Risks(ceph_services=frozenset({"osd", *old.ceph.daemons}), ceph_release=old.ceph.release)
+            newcomer = evolve(newcomer, restoration=restoration, risks=ceph if old.ceph.release else None)
+        found = ReplacementFacts(
+            request=request,
+            host=host,
+            survey=facts.survey,
+            newcomer=newcomer,
+            life=await self.old_machines.look(host),
+            snapshot=snapshot,
+            old=old,
+            unread=unread,
+            candidate=candidate,
+            old_cards=old_cards,
+            cards=cards,
+            guests="the cluster does not respond",
+        )
+        if not isinstance(facts.survey, Survey) or (found.member is not None and found.member.online):
+            return found
+        node = found.member.name if found.member is not None else host.hostname
+        former = snapshot.facts.guests if snapshot is not None else ()
+        guests = await FateReader(self.old_system.admin).read(
+            node, facts.survey, former, old, found.new_disks
+        )
+        return evolve(found, guests=guests)
+
+    async def _open(self, snapshot: Snapshot | None) -> tuple[Settings | None, str]:
+        await trio.lowlevel.checkpoint()
+        try:
+            return await self.old_system.open(snapshot) if snapshot is not None else None, ""
+        except StoreUnavailable:
+            raise
+        except (StoreError, ProfileFailed) as exc:
+            return None, str(exc)
+
+    def _new_host(self, host: Host, request: ReplaceRequest, old: Settings | None) -> Host:
+        """The address is always set, because another card would get another one from DHCP."""
+        known = self.old_system.profiles.server_types.current
+        if request.server_type is not None and request.server_type not in known:
+            raise Invalid(f"must be one of {', '.join(known)}", "server_type")
+        machine = machine_of(old) if old is not None else None
+        address = host.options.address or (network.static_address(old) if old is not None else None)
+        return evolve(
+            host,
+            mac=request.mac or host.mac,
+            server_type=request.server_type or host.server_type,
+            layout=(machine.layout if machine is not None else None) or host.layout,
+            options=evolve(host.options, address=address, disks=request.disks or host.options.disks),
+        )
+
+    def _cards(
+        self,
+        host: Host,
+        request: ReplaceRequest,
+        candidate: Candidate | None,
+        old: Settings | None,
+        old_cards: Sequence[Link],
+    ) -> Mapping[str, Mac]:
+        if candidate is None:
+            return {one.name: one.mac for one in old_cards}
+        seen = candidate.inspected.links if candidate.inspected is not None else None
+        if request.cards is not None:
+            check_cards(request.cards, old_cards, seen)
+            return request.cards
+        if old is None:
+            return {}
+        # The installer sets the address up on this card, so it takes the name that had the address.
+        server_type = self.old_system.profiles.server_types.of(host)
+        configured = server_type.management_nic if server_type is not None else None
+        mac = next((one.mac for one in seen or () if one.name == configured), candidate.mac)
+        ports = network.management_ports(old) & {one.name for one in old_cards}
+        boot = Link(min(ports or network.used_cards(old), default=""), mac)
+        return propose_cards(old_cards, network.used_cards(old), seen or [Link("", mac)], boot)
+
+    def _as_newcomer(
+        self, facts: Facts, host: Host, candidate: Candidate | None, request: ReplaceRequest
+    ) -> Facts:
+        server_types, survey = self.old_system.profiles.server_types, facts.survey
+        if isinstance(survey, Survey) and survey.cluster is not None:
+            rest = survey.cluster.without_node(host.hostname)
+            survey = evolve(
+                survey, cluster=evolve(rest, quorate=True)
+            )  # The check `quorum` has the real one.
+        facts = evolve(
+            facts,
+            host=host,
+            survey=survey,
+            server_type=server_types.of(host),
+            product=server_types.product_of(host),
+            plan=plan_or_reason(self.config, server_types.of(host), host),
+            profile=self.old_system.profiles.of(host),
+            machine=None,
+            contents={},
+            risks=None,
+            restoration=Restoration(script_problem=facts.restoration.script_problem),
+            hardware=evolve(facts.hardware, disks=None) if facts.hardware is not None else None,
+            accept_untested=request.accept_untested,
+        )
+        if candidate is None:
+            return facts
+        members = self.old_system.store.read(member_machines.everyone)
+        found = recognize(members, host.hostname, host.mac, candidate.inspected or candidate.label, ())
+        spare = candidate.spare.hostname if candidate.spare is not None else None
+        return evolve(
+            facts,
+            host=evolve(host, memory_mib=candidate.memory_mib),
+            hardware=_hardware(candidate),
+            lookup=evolve(facts.lookup, found=found),
+            others=tuple(one for one in facts.others if one.hostname != spare),
+            power=None,
+        )
+
+
+def find_candidate(db: Db, host: Host, mac: Mac | None) -> Candidate | None:
+    """None: the same machine. Raises `Conflict` if the machine is a host that may be in use."""
+    if mac is None or mac == host.mac:
+        return None
+    spare = next(iter(hosts.find_by_mac(db, [mac])), None)
+    if spare is None:
+        label = hosts.label_seen(db, mac)
+        return Candidate(mac=mac, label=parse_label(label) if label else None)
+    if spare.state is not State.REGISTERED or spare.protected or snapshots.latest(db, spare.id) is not None:
+        raise Conflict(f"{mac} is the host {spare.hostname}. To use its machine, remove that host first")
+    _, inspection = inspections.current(db, spare.id) or (None, None)
+    if inspection is None:
+        return Candidate(mac=mac, spare=spare)
+    return Candidate(mac=mac, spare=spare, inspected=inspection.machine, memory_mib=inspection.memory_mib)
+
+
+def _check_request(host: Host, request: ReplaceRequest) -> None:
+    if request.mac in (None, host.mac):
+        for field in ("cards", "serial"):
+            if getattr(request, field):
+                raise Invalid("is only for another machine: also send its `mac`", field)
+    if named := [name for name in request.disks if form_of(name) not in (Form.SERIAL, Form.LINK)]:
+        raise Invalid(f"{named[0]} can be any disk after a change of hardware. Use a serial number", "disks")
+
+
+def _snapshot(db: Db, host: Host, wanted: int | None) -> Snapshot | None:
+    """An attempt that is not complete keeps its snapshot."""
+    kept = snapshots.history(db, host.id)
+    if wanted is None:
+        return max(kept, key=lambda one: (one.pinned, one.is_regular, one.id), default=None)
+    for one in kept:
+        if one.id == wanted:
+            return one
+    known = ", ".join(str(one.id) for one in kept) or "none"
+    raise Invalid(f"{host.hostname} has no snapshot {wanted}. It has: {known}", "snapshot")
+
+
+def _hardware(candidate: Candidate) -> Hardware | None:
+    if (seen := candidate.inspected) is None:
+        return None
+    return Hardware(
+        identity=seen.key, product=seen.product, installer=ASSUMED_RELEASE, links=seen.links, disks=seen.disks
+    )

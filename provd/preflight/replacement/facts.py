@@ -1,0 +1,127 @@
+"""The request for a replacement, and everything that its checks need."""
+
+from collections.abc import Mapping, Sequence
+from typing import Annotated
+
+from attrs import evolve, frozen
+
+from provd.domain.cluster.cluster import Cluster, Node, Survey
+from provd.domain.cluster.fates import GuestFate
+from provd.domain.cluster.snapshot import CephServices, Snapshot
+from provd.domain.cluster.untested import Untested
+from provd.domain.disks.contents import RUNNING_SYSTEM
+from provd.domain.disks.names import parse_disk
+from provd.domain.disks.selection import DiskSelection
+from provd.domain.hosts import Host, Mac
+from provd.domain.installation.restore import Restore
+from provd.domain.machines.hardware import Disk, Link
+from provd.domain.machines.identity import Identity, parse_label
+from provd.domain.text.secrets import Secret
+from provd.preflight.facts import Facts
+from provd.preflight.replacement.old_machine import SignsOfLife
+from provd.profile.restore.changes import machine_of
+from provd.profile.restore.settings import Settings
+
+
+@frozen(kw_only=True)
+class ReplaceRequest:
+    mac: Mac | None = None
+    """The card from which another machine boots. Default: the same machine, with a new system disk."""
+    cards: Mapping[str, Mac] | None = None
+    """The card of that machine that takes each old name. A dry run proposes them; a start needs them."""
+    serial: Annotated[Identity, parse_label] | None = None
+    """The serial number on its label. With it, the machine joins without a confirmation."""
+    trust_first_machine: bool = False
+    """As in a rebuild."""
+    server_type: str | None = None
+    """Of that machine. Default: that of the host."""
+    disks: tuple[Annotated[str, parse_disk], ...] = ()
+    """The serial numbers of the disks to install on. Without them, provd erases only blank disks, or asks."""
+    old_system_is_off: bool = False
+    """Your word that the old system is off and stays off. Needed unless a power driver reports it."""
+    lower_expected_votes: bool = False
+    """Let provd give quorum back to the rest of the cluster, as in a cluster of two."""
+    restore_guests: tuple[int, ...] = ()
+    """Restore these guests from the backups that a dry run shows. Only guests without any disk left."""
+    snapshot: int | None = None
+    """The ID of the snapshot to restore. Default: the newest."""
+    restore: Restore | None = None
+    """What the node gets back. Default: `everything`, or the choice of an attempt that is not complete."""
+    accept_untested: tuple[Untested, ...] = ()
+    force: tuple[str, ...] = ()
+    """The names of blocked checks to override."""
+    cluster_password: Secret | None = None
+
+
+@frozen(kw_only=True)
+class Candidate:
+    """The other machine."""
+
+    mac: Mac
+    label: Identity | None = None
+    """What it has reported at its network boot."""
+    inspected: Identity | None = None
+    memory_mib: int | None = None
+    spare: Host | None = None
+    """The host as which it is registered. The replacement removes that one from provd."""
+
+
+@frozen(kw_only=True)
+class ReplacementFacts:
+    request: ReplaceRequest
+    host: Host
+    """As it is now."""
+    survey: Survey | str | None
+    """The cluster as it is now."""
+    newcomer: Facts
+    """The host with its new machine, and the cluster without the dead member."""
+    life: SignsOfLife
+    snapshot: Snapshot | None
+    old: Settings | None
+    """None: there is no snapshot, or `unread` says why not."""
+    unread: str = ""
+    candidate: Candidate | None
+    old_cards: Sequence[Link]
+    cards: Mapping[str, Mac]
+    """Those of the request, else the proposal."""
+    guests: Sequence[GuestFate] | str
+    """Or why they are unknown."""
+
+    @property
+    def name(self) -> str:
+        return self.host.hostname
+
+    @property
+    def cluster(self) -> Cluster | None:
+        return self.survey.cluster if isinstance(self.survey, Survey) else None
+
+    @property
+    def member(self) -> Node | None:
+        """None also if somebody has removed it already."""
+        return self.cluster.node(self.name) if self.cluster is not None else None
+
+    @property
+    def ceph(self) -> CephServices:
+        return self.old.ceph | self.snapshot.facts.ceph if self.old and self.snapshot else CephServices()
+
+    @property
+    def old_disks(self) -> Sequence[Disk]:
+        """With their contents. Empty: unknown."""
+        machine = machine_of(self.old) if self.old is not None else None
+        if machine is None:
+            return ()
+        held = {one: tuple(machine.contents.get(one.device, ())) for one in machine.identity.disks}
+        return [evolve(one, contents=what, system=RUNNING_SYSTEM in what) for one, what in held.items()]
+
+    @property
+    def new_disks(self) -> Sequence[Disk] | None:
+        """None: provd has not seen them."""
+        inspected = self.candidate.inspected if self.candidate is not None else None
+        return inspected.disks if inspected is not None else None
+
+    @property
+    def disk_selection(self) -> DiskSelection:
+        shown = self.newcomer.disk_selection
+        if self.request.disks:
+            return shown
+        return DiskSelection(names=shown.names, expects_list=shown.expects_list, only_blank=True)

@@ -1,0 +1,171 @@
+"""The replacement of a dead member: checks, dialog and start."""
+
+from collections.abc import Mapping, Sequence
+from typing import Annotated, TypedDict
+
+from quart import Blueprint, Response, g
+
+from provd.domain.checks import Result
+from provd.domain.cluster.fates import Fate
+from provd.domain.cluster.untested import Untested
+from provd.domain.disks.recognition import stable_name
+from provd.domain.hosts import Host, HostId
+from provd.domain.installation.restore import Restore
+from provd.domain.lifecycle import State
+from provd.domain.machines.power import PowerState
+from provd.domain.operations import Kind
+from provd.operations.replace import options_of
+from provd.preflight.preflight import PreflightReport
+from provd.preflight.replacement.facts import ReplacementFacts, ReplaceRequest
+from provd.preflight.replacement.old_machine import votes_to_lower
+from provd.preflight.view import PreflightCheckView, preflight_check_view
+from provd.profile.restore import network
+from provd.store import hosts
+from provd.store.cluster import member_machines, snapshots
+from provd.store.database import Db
+from provd.web.daemon_parts import Parts
+from provd.web.hosts.host_views import needs_password
+from provd.web.http.endpoints import Accepted, endpoint
+from provd.web.json_views import OperationView, Time, operation_view, rfc3339
+from provd.web.rendering import fragment, wants_fragment
+
+
+class CardMappingView(TypedDict):
+    name: str
+    old_mac: str
+    mac: str | None
+    """The card that takes the name."""
+    used: bool
+    """The network of the old system needs it."""
+
+
+class GuestFateView(TypedDict):
+    vmid: int
+    name: str
+    fate: Fate
+    message: str
+    backup: str | None
+    """What `restore_guests` would restore."""
+
+
+class ReplacementView(TypedDict):
+    hostname: str
+    verdict: Result
+    message: str
+    overridable: bool
+    """All blocked checks can be named in `force`."""
+    checks: Sequence[PreflightCheckView]
+    snapshot: int | None
+    snapshot_at: Time | None
+    restore: Restore
+    cards: Sequence[CardMappingView]
+    """Empty for the same machine."""
+    new_cards: Mapping[str, str]
+    """The present name of each card of an inspected machine, by MAC address."""
+    new_disks: Mapping[str, str]
+    """Its disks, by serial number."""
+    guests: Sequence[GuestFateView]
+    needs_word: bool
+    """No power driver reports the old system as off, so `old_system_is_off` is needed."""
+    needs_lower_votes: bool
+    untested: Sequence[Untested]
+    steps: Sequence[str]
+
+
+def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFacts) -> ReplacementView:
+    used = network.used_cards(facts.old) if facts.old is not None else frozenset()
+    seen = facts.candidate.inspected if facts.candidate is not None else None
+    disks = facts.new_disks or ()
+    plan = parts.sequencer.plan(Kind.REPLACE, facts.newcomer.host, options_of(report, facts))
+    return {
+        "hostname": facts.name,
+        "verdict": report.verdict,
+        "message": report.message,
+        "overridable": report.overridable,
+        "checks": [preflight_check_view(check) for check in report.checks],
+        "snapshot": facts.snapshot.id if facts.snapshot is not None else None,
+        "snapshot_at": rfc3339(facts.snapshot.taken_at) if facts.snapshot is not None else None,
+        "restore": facts.newcomer.restoration.restore,
+        "cards": [
+            {
+                "name": one.name,
+                "old_mac": str(one.mac),
+                "mac": str(facts.cards[one.name]) if one.name in facts.cards else None,
+                "used": one.name in used,
+            }
+            for one in (facts.old_cards if facts.candidate is not None else ())
+        ],
+        "new_cards": {str(one.mac): one.name for one in (seen.links if seen is not None else ())},
+        "new_disks": {
+            serial: one.detailed + (": blank" if one.blank else "")
+            for one in disks
+            if (serial := stable_name(one, disks))
+        },
+        "guests": [
+            {
+                "vmid": one.vmid,
+                "name": one.name,
+                "fate": one.fate,
+                "message": one.message,
+                "backup": one.backup.volume if one.backup is not None else None,
+            }
+            for one in (() if isinstance(facts.guests, str) else facts.guests)
+        ],
+        "needs_word": facts.life.power is not PowerState.OFF,
+        "needs_lower_votes": facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name)),
+        "untested": [Untested(one.name) for one in report.checks if one.needs_consent],
+        "steps": [row.title for row in plan],
+    }
+
+
+def _machines(db: Db, host: Host) -> Mapping[str, tuple[str, HostId | None]]:
+    """Those that can take the place of `host`, by MAC address. A spare host also has its ID."""
+    found: dict[str, tuple[str, HostId | None]] = {
+        str(one.mac): (", ".join(filter(None, ["discovered", one.label, one.address])), None)
+        for one in hosts.sightings(db)
+        if not one.ignored
+    }
+    for one in hosts.everyone(db):
+        is_member = member_machines.of_host(db, one) is not None or snapshots.latest(db, one.id) is not None
+        if one.id != host.id and one.state is State.REGISTERED and not one.protected and not is_member:
+            found[str(one.mac)] = f"the spare host {one.hostname}", one.id
+    return found
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("replace", __name__, url_prefix="/api")
+
+    @api.post("/hosts/<id:host_id>/replace")
+    @endpoint
+    async def replace_host(
+        host_id: HostId,
+        body: ReplaceRequest,
+        *,
+        dry_run: Annotated[
+            bool, "Only check, and show the proposed cards and the fate of each guest."
+        ] = False,
+    ) -> Accepted[OperationView] | ReplacementView | Response:
+        """Replace a dead cluster member with a new disk or another machine, from its snapshot.
+
+        A replacement that is blocked gets status 409 with the blocking `checks`.
+        """
+        if not dry_run:
+            operation = await parts.replace_starter.start(host_id, body, g.actor)
+            return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
+        report, facts = await parts.replace_starter.check(host_id, body)
+        view = replacement_view(parts, report, facts)
+        if not wants_fragment():
+            return view
+        return fragment(
+            "hosts/host/replace-form.html",
+            replacement=view,
+            name=facts.name,
+            asked=body,
+            machines=parts.store.read(lambda db: _machines(db, facts.host)),
+            server_types=list(parts.server_types.current),
+            server_type=facts.newcomer.host.server_type,
+            needs_password=needs_password(parts, facts.host),
+            existing_node=parts.cluster_access.section.existing_node,
+        )
+
+    return api

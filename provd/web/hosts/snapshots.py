@@ -1,0 +1,79 @@
+"""The snapshots of a host."""
+
+from collections.abc import Sequence
+from typing import TypedDict
+
+from quart import Blueprint
+
+from provd.cluster.changes import NO_KEY
+from provd.domain.errors import Conflict
+from provd.domain.hosts import Host, HostId, OperationId
+from provd.store.cluster import snapshots
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import endpoint
+from provd.web.json_views import Time, rfc3339
+
+
+class SavedSnapshotView(TypedDict):
+    id: int
+    taken_at: Time
+    operation_id: OperationId | None
+    """The rebuild that took it. null: it is a regular one."""
+    pinned: bool
+    """The host is being restored from it."""
+    changes: Sequence[str]
+    """Since the regular snapshot before it."""
+
+
+class SavedSnapshotList(TypedDict):
+    snapshots: Sequence[SavedSnapshotView]
+    """Newest first."""
+    checked_at: Time | None
+    """When the host was last found to be as in its newest regular snapshot."""
+    error: str | None
+    """Why the last attempt failed."""
+    paused: str | None
+    """Why provd takes none now."""
+
+
+def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
+    read = parts.store.read
+    attempt = read(lambda db: snapshots.last_attempt(db, host.id))
+    paused = read(lambda db: parts.snapshots.obstacle(db, host))
+    return {
+        "snapshots": [
+            {
+                "id": one.id,
+                "taken_at": rfc3339(one.taken_at),
+                "operation_id": one.operation_id,
+                "pinned": one.pinned,
+                "changes": one.changes or (),
+            }
+            for one in read(lambda db: snapshots.history(db, host.id))
+        ],
+        "checked_at": rfc3339(attempt.succeeded_at) if attempt and attempt.succeeded_at else None,
+        "error": attempt.error or None if attempt else None,
+        "paused": paused or (NO_KEY if parts.cluster_access.credentials.key is None else None),
+    }
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    api = Blueprint("snapshots", __name__, url_prefix="/api")
+
+    @api.get("/hosts/<id:host_id>/snapshots")
+    @endpoint
+    async def list_snapshots(host_id: HostId) -> SavedSnapshotList:
+        """List the snapshots from which a dead member can be replaced."""
+        return snapshots_view(parts, parts.fleet.host(host_id))
+
+    @api.post("/hosts/<id:host_id>/snapshots")
+    @endpoint
+    async def take_snapshot(host_id: HostId) -> SavedSnapshotList:
+        """Take a snapshot of a running member now. It is stored if it differs from the last one."""
+        await parts.snapshots.take(host_id)
+        view = snapshots_view(parts, parts.fleet.host(host_id))
+        if view["error"]:
+            raise Conflict(f"the snapshot failed: {view['error']}")
+        return view
+
+    return api

@@ -1,0 +1,73 @@
+"""A new corosync key reaches all members or none. Real shells run in directories that replace `/`."""
+
+from contextlib import asynccontextmanager
+
+import pytest
+
+from fake_root import FakeRoot
+from provd.cluster.replace.corosync_key import renew_key
+from provd.domain.errors import ClusterFailed, SshFailed
+
+KEY, OLD = "etc/corosync/authkey", "the old key"
+
+
+class Members:
+    def __init__(self, directory):
+        self.roots = {name: FakeRoot(directory / name) for name in ("pve1", "pve2", "pve4")}
+        self.unreachable = set()
+        for root in self.roots.values():
+            root.put(KEY, OLD, 0o400)
+            root.program("corosync-cfgtool", f'cksum "$PROVD_ROOT"/../*/{KEY} >"$PROVD_ROOT/../loaded"')
+
+    @asynccontextmanager
+    async def open_node(self, name):
+        if name in self.unreachable:
+            raise SshFailed("no route to host")
+        yield self.roots[name]
+
+    def files(self):
+        """The content of each file in /etc/corosync, without repetitions."""
+        found = (file for root in self.roots.values() for file in (root.root / KEY).parent.iterdir())
+        return {(file.name, file.read_bytes(), file.stat().st_mode & 0o777) for file in found}
+
+    def reloads(self):
+        return [call for root in self.roots.values() for call in root.calls() if "cfgtool" in call]
+
+
+@pytest.fixture
+def members(tmp_path):
+    return Members(tmp_path)
+
+
+async def test_corosync_reloads_once_after_all_members_have_the_same_new_key(members, tmp_path):
+    await renew_key(members, list(members.roots))
+    [(name, key, mode)] = members.files()
+    assert (name, len(key), mode) == ("authkey", 256, 0o400)
+    assert members.reloads() == ["corosync-cfgtool -R"]
+    assert len({line.split()[0] for line in (tmp_path / "loaded").read_text().splitlines()}) == 1
+
+
+async def test_no_key_changes_if_a_member_does_not_answer(members):
+    members.unreachable = {"pve4"}
+    with pytest.raises(ClusterFailed, match="pve4"):
+        await renew_key(members, list(members.roots))
+    assert {root.read(KEY) for root in members.roots.values()} == {OLD}
+    assert members.reloads() == []
+
+
+async def test_the_others_get_the_old_key_back_if_one_cannot_take_the_new_one(members):
+    members.roots["pve2"].program("mv", "echo 'Read-only file system' >&2; exit 1")
+    with pytest.raises(ClusterFailed, match="pve2: Read-only file system"):
+        await renew_key(members, list(members.roots))
+    assert members.files() == {("authkey", OLD.encode(), 0o400)}
+    assert members.reloads() == []
+
+
+async def test_another_attempt_repairs_an_interrupted_exchange(members):
+    members.roots["pve1"].put(f"{KEY}.provd-old", OLD)
+    (members.roots["pve1"].root / KEY).unlink()
+    members.roots["pve1"].put(KEY, "of the interrupted attempt")
+    members.roots["pve2"].put(f"{KEY}.provd-new", "of the interrupted attempt", 0o400)
+    await renew_key(members, list(members.roots))
+    [(name, key, _)] = members.files()
+    assert (name, len(key)) == ("authkey", 256)

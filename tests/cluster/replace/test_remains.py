@@ -1,0 +1,142 @@
+"""What provd reads, removes and restores after a node has died, run by real shells."""
+
+import json
+from datetime import UTC, datetime
+
+import pytest
+
+from fake_root import FakeRoot
+from provd.cluster.replace import commands, remains
+from provd.domain.errors import ClusterFailed
+
+KEYS = "etc/pve/priv/authorized_keys"
+OTHERS = "ssh-rsa AAAA+1 root@pve1\nssh-rsa AAAA+33 root@pve33\nssh-ed25519 AAAA+OLDER admin\n"
+CONFIG = "etc/pve/nodes/pve3/lxc/101.conf"
+CONTAINER = "hostname: files\nrootfs: local-lvm:vm-101-disk-0,size=8G\n"
+
+
+@pytest.fixture
+def node(tmp_path):
+    node = FakeRoot(tmp_path)
+    node.program("hostname", "echo pve3")
+    node.put("var/lock/.keep", "")
+    node.put(CONFIG, CONTAINER)
+    return node
+
+
+async def test_old_root_keys_are_revoked_by_name_and_by_content(node):
+    node.put(KEYS, f'{OTHERS}ssh-rsa AAAA+3 root@pve3\nfrom="10.0.0.3" ssh-rsa AAAA+OLD root@first-name\n')
+    node.put("etc/pve/corosync.conf", "    name: pve33\n")
+    node.put("etc/pve/nodes/pve3/pve-ssl.key", "secret")
+    assert (await node.run(commands.revoke_command("pve3", ["AAAA+OLD"]))).exit_status == 0
+    assert node.read(KEYS) == OTHERS
+    assert [name for name in node.files() if "nodes/" in name] == [CONFIG]
+
+
+async def test_the_keys_of_a_node_that_is_back_stay(node):
+    node.put(KEYS, "ssh-rsa AAAA+NEW root@pve3\nssh-rsa AAAA+OLD root@pve3\n")
+    node.put("etc/pve/nodes/pve3/pve-ssl.key", "secret")
+    assert (await node.run(commands.revoke_command("", ["AAAA+OLD"]))).exit_status == 0
+    assert node.read(KEYS) == "ssh-rsa AAAA+NEW root@pve3\n"
+    assert node.read("etc/pve/nodes/pve3/pve-ssl.key") == "secret"
+
+
+@pytest.mark.parametrize(
+    ("address", "before", "after"),
+    [
+        ("10.0.0.3", "10.0.0.1 10.0.0.3 10.0.0.33 110.0.0.3", "10.0.0.1 10.0.0.33 110.0.0.3"),
+        ("10.0.0.3", "10.0.0.3:6789,10.0.0.1:6789", "10.0.0.1:6789"),
+        ("10.0.0.3", "[v2:10.0.0.3:3300/0,v1:10.0.0.3:6789/0] [v2:10.0.0.1:3300/0]", "[v2:10.0.0.1:3300/0]"),
+        ("fd00::3", "fd00::3 fd00::3:1 fd00::33", "fd00::3:1 fd00::33"),
+    ],
+)
+async def test_only_the_dead_daemons_leave_ceph_conf(node, address, before, after):
+    kept = "[mon.pve33]\n\tpublic_addr = 10.0.0.33\n\n"
+    dead = f"[mon.pve3]\n\tpublic_addr = {address}\n\n[mds.fast]\n\thost = pve3\n"
+    node.put("etc/pve/ceph.conf", f"[global]\n\tmon_host = {before}\n\n{dead}{kept}")
+    node.program("ceph")
+    for _ in range(2):
+        assert (await node.run(commands.forget_ceph_command(["mon.pve3", "mds.fast"]))).exit_status == 0
+        assert node.read("etc/pve/ceph.conf") == f"[global]\n\tmon_host = {after}\n\n{kept}"
+    assert node.calls()[:2] == ["ceph mon remove pve3", "ceph auth rm mds.fast"]
+
+
+async def test_guests_are_found_on_the_node_and_by_their_ids(node):
+    disks = "ide2: local:iso/a.iso,media=cdrom\nscsi0: nas:100/vm-100-disk-0.qcow2\nunused0: x:y\n"
+    node.put("etc/pve/nodes/pve1/qemu-server/100.conf", f"name: dns\n{disks}\n[snap]\nscsi1: x:z\n")
+    node.put("etc/pve/nodes/pve33/qemu-server/1000.conf", "name: other\n")
+    found = await remains.read_guests(node.run, "pve3", [100])
+    assert [(one.vmid, one.kind, one.node, one.name, [disk.key for disk in one.disks]) for one in found] == [
+        (100, "qemu", "pve1", "dns", ["scsi0"]),
+        (101, "lxc", "pve3", "files", ["rootfs"]),
+    ]
+
+
+async def test_the_newest_backup_of_each_guest_counts(node):
+    listed = {
+        "nas:backup/vzdump-qemu-100-2026_01_02-03_00_00.vma.zst": 2000,
+        "nas:backup/vzdump-qemu-100-2026_01_01-03_00_00.vma.zst": 1000,
+        "nas:backup/ct/100/2026-01-03T03:00:00Z": 3000,
+        "nas:backup/renamed.vma": 4000,
+    }
+    rows = [{"ctime": at, "notes": '"volid":"x', "volid": volume} for volume, at in listed.items()]
+    node.put("listed", json.dumps(rows, separators=(",", ":")))
+    node.program("pvesh", 'cat "$PROVD_ROOT/listed"')
+    found = await remains.read_backups(node.run, "nas")
+    assert {key: listed[one.volume] for key, one in found.items()} == {
+        ("qemu", 100): 2000,
+        ("lxc", 100): 3000,
+    }
+
+
+async def test_a_storage_that_cannot_be_listed_is_not_empty(node):
+    node.program("pvesh", "echo \"storage 'nas' is not online\" >&2; exit 255")
+    with pytest.raises(ClusterFailed, match="not online"):
+        await remains.read_volumes(node.run, "nas")
+
+
+async def test_a_replica_is_as_old_as_its_last_snapshot(node):
+    names = [
+        "vm-100-disk-0@__replicate_100-0_900__",
+        "vm-100-disk-0@__replicate_100-1_1000__",
+        "vm-7-disk-0@mine",
+    ]
+    node.program("zfs", f"printf 'rpool/data/%s\\n' {' '.join(names)}")
+    assert await remains.read_replicas(node.run) == {"vm-100-disk-0": datetime.fromtimestamp(1000, UTC)}
+
+
+async def restore(node):
+    [guest] = await remains.read_guests(node.run, "pve3")
+    return await node.run(commands.restore_command("lxc", 101, "nas:backup/a b", "local-lvm", guest.checksum))
+
+
+async def test_a_restore_never_forces_and_keeps_the_old_configuration(node):
+    node.program("pct", f'[ ! -e "$PROVD_ROOT/{CONFIG}" ] && echo restored >"$PROVD_ROOT/{CONFIG}"')
+    assert (await restore(node)).exit_status == 0
+    await node.run(commands.settle_command("lxc", 101))
+    assert "pct restore 101 nas:backup/a b --storage local-lvm" in node.calls()
+    assert (node.read(CONFIG), node.read(f"{CONFIG}.before-restore")) == ("restored\n", CONTAINER)
+
+
+async def test_a_failed_restore_puts_configuration_and_firewall_back(node):
+    node.put("etc/pve/firewall/101.fw", "rules")
+    node.program("pct", 'rm "$PROVD_ROOT/etc/pve/firewall/101.fw"; echo "no space left" >&2; exit 255')
+    done = await restore(node)
+    assert (done.exit_status, done.stdout) == (1, "no space left\n")
+    assert node.files("usr", "run", "var") == {CONFIG: CONTAINER, "etc/pve/firewall/101.fw": "rules"}
+
+
+@pytest.mark.parametrize("left", ["lock: create\n", None])
+async def test_the_configuration_comes_back_after_an_interrupted_restore(node, left):
+    (node.root / CONFIG).rename(node.root / f"{CONFIG}.before-restore")
+    if left:
+        node.put(CONFIG, left)
+    await node.run(commands.settle_command("lxc", 101))
+    assert node.read(CONFIG) == CONTAINER
+
+
+async def test_a_guest_that_has_changed_since_the_look_at_its_disks_is_not_restored(node):
+    node.program("pct")
+    done = await node.run(commands.restore_command("lxc", 101, "nas:backup/a", "local-lvm", "1 2"))
+    assert (done.exit_status, node.read(CONFIG)) == (1, CONTAINER)
+    assert not any(call.startswith("pct") for call in node.calls())
