@@ -46,6 +46,8 @@ def main() -> int:
                 trusted=not arguments.connect,
                 own_images=True,
             )
+            with Cluster.open(made.cluster_dir).edit() as state:
+                state.profile = "pve92"  # the release of the lab's installer
             if not arguments.bare:
                 homelab.add_life(Cluster.open(made.cluster_dir))
             if arguments.connect:

@@ -71,6 +71,7 @@ class Ports:
     ssh: int
     images: int
     """provd's port for its own images."""
+    plugs: int = 0
 
 
 @frozen(kw_only=True)
@@ -280,7 +281,14 @@ def _yaml(document: dict[str, Any]) -> str:
 
 def _free_ports(daemon: int) -> Ports:
     """All machines use the same SSH port, each with its own address."""
-    return Ports(daemon=daemon, api=free_port(), files=free_port(), ssh=free_port(), images=free_port())
+    return Ports(
+        daemon=daemon,
+        api=free_port(),
+        files=free_port(),
+        ssh=free_port(),
+        images=free_port(),
+        plugs=free_port(),
+    )
 
 
 def free_port() -> int:
@@ -336,6 +344,7 @@ async def run(
             nursery=nursery,
             say=say,
             poll_seconds=poll_seconds,
+            plug_port=lab.ports.plugs,
         )
         await operator.work()
 

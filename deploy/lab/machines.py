@@ -17,6 +17,8 @@ class LabMachine:
     hostname: str | None = None
     memory_fails: bool = False
     """After its first installation."""
+    plug: bool = False
+    """provd switches it on and off with a smart plug, and the operator leaves it alone."""
 
 
 MACHINES = (
@@ -29,7 +31,7 @@ MACHINES = (
 )
 
 ALL_MEMBERS = (
-    *MACHINES,
+    *(evolve(one, plug=one.server_type == "gpu-node") for one in MACHINES),
     LabMachine(mac="02:00:00:00:00:05", ip="127.77.0.1", server_type="nuc", register=True, hostname="pve1"),
     LabMachine(mac="02:00:00:00:00:06", ip="127.77.0.2", server_type="nuc", register=True, hostname="pve2"),
 )

@@ -9,6 +9,7 @@ import httpx
 import trio
 from attrs import define, field
 
+from deploy.lab import plugs
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machines import LabMachine
 
@@ -48,6 +49,7 @@ class Operator:
     nursery: trio.Nursery
     say: Callable[[str], None]
     poll_seconds: float
+    plug_port: int = 0
     _waiting: set[str] = field(factory=set)
     _deadlines: dict[str, tuple[float, int]] = field(factory=dict)
     """Deadline for a running machine to restart by itself (Trio's clock), and its number of boots so far."""
@@ -57,6 +59,9 @@ class Operator:
 
     async def work(self) -> None:
         """Check the hosts in provd regularly, for ever. Waits while provd is not available."""
+        with_plug = {spec.mac: one for one, spec in zip(self.machines, self.specs, strict=True) if spec.plug}
+        if with_plug:
+            await self.nursery.start(plugs.serve_plugs, with_plug, self._power_on, self.plug_port)
         introduced = False
         while True:
             try:
@@ -78,13 +83,15 @@ class Operator:
             if not spec.register:
                 self._power_on(machine)
                 continue
-            wanted = {
+            wanted: dict[str, object] = {
                 "mac": spec.mac,
                 "server_type": spec.server_type,
                 "serial": machine.serial,
             }
             if spec.hostname is not None:
                 wanted["hostname"] = spec.hostname
+            if spec.plug:
+                wanted["options"] = {"power": [plugs.driver(self.plug_port, spec.mac)]}
             response = await self.client.post("/api/hosts", json=wanted)
             if response.status_code != 409:
                 response.raise_for_status()
@@ -100,8 +107,8 @@ class Operator:
         self._waiting &= {mac for mac, _ in ready}
         self._waiting |= {mac for mac, _ in ready - self._ready}
         self._ready = ready
-        for machine in self.machines:
-            if machine.mac in self._waiting and self._is_due(machine):
+        for machine, spec in zip(self.machines, self.specs, strict=True):
+            if not spec.plug and machine.mac in self._waiting and self._is_due(machine):
                 self._waiting.discard(machine.mac)
                 machine.power_off()
                 await machine.wait_phase(Phase.OFF)
