@@ -9,6 +9,7 @@ import { wireLeftovers } from "../operations/leftovers.js";
 import { wireRebuild } from "./rebuild.js";
 import { wireEdit } from "./edit.js";
 import { wireRemove } from "./remove.js";
+import { wireReplace } from "./replace.js";
 import { wireWipe } from "./wipe.js";
 import { merge, refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
@@ -99,6 +100,7 @@ wireForm("protect-form", async ({ reason }) => {
 wireRebuild(id);
 wireEdit(id);
 wireRemove(id);
+wireReplace(id);
 wireWipe(id);
 
 // The API replaces all options of a host. Those that a form does not show stay as they are.
@@ -161,7 +163,7 @@ byId("answer").addEventListener("toggle", showAnswer);
 follow(({ event, host_id: host }) => host === id && event === "host.configured" && showAnswer());
 
 // Links from elsewhere open the dialog at once.
-const dialogs = { "#rebuild": "open-rebuild", "#remove": "open-remove", "#edit": "open-edit", "#profile": "open-profile", "#wipe": "open-wipe" };
+const dialogs = { "#rebuild": "open-rebuild", "#remove": "open-remove", "#edit": "open-edit", "#profile": "open-profile", "#replace": "open-replace", "#wipe": "open-wipe" };
 const wanted = byId(dialogs[location.hash]);
 if (wanted) {
   history.replaceState(null, "", location.pathname);

@@ -29,6 +29,7 @@ from provd.web.hosts.host_status import Facts, blocked, outlook
 from provd.web.hosts.host_views import delay_of, lacks_password, needs_password, one_host
 from provd.web.hosts.machine_questions import questions
 from provd.web.hosts.running_system import running_system
+from provd.web.hosts.snapshots import snapshots_view
 from provd.web.json_views import View, activity_view, operation_view
 from provd.web.operations.leftovers import leftovers_view
 from provd.web.operations.wipe import certificates
@@ -77,6 +78,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             **rebuild_dialog(parts, host),
             machines=questions(parts, host.id),
             restore=_preselected_restore(parts, host),
+            snapshots=snapshots_view(parts, host),
             leftovers=leftovers_view(parts, host),
             outlook=summary,
             note=summary.why or ("" if is_reason else note),

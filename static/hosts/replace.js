@@ -1,0 +1,92 @@
+// The snapshots of a member, and the dialog that replaces it: provd sends the form again after each change.
+
+import { Problem, fragment, post } from "../common/api.js";
+import { attempt, say } from "../common/attempt.js";
+import { wireForm } from "../common/forms.js";
+import { merge, refresh } from "../events/refresh.js";
+import { byId, setText } from "../common/view.js";
+
+function requestOf(form) {
+  const data = new FormData(form);
+  const text = (name) => data.get(name)?.trim() || undefined;
+  const cards = [...data].filter(([name]) => name.startsWith("card-"));
+  return {
+    ...Object.fromEntries(["mac", "server_type", "serial", "restore"].map((name) => [name, text(name)])),
+    cluster_password: data.get("cluster_password") || undefined,
+    cards: cards.length ? Object.fromEntries(cards.filter(([, mac]) => mac.trim()).map(([name, mac]) => [name.slice(5), mac])) : undefined,
+    disks: data.getAll("disks").join(" ").match(/[^\s,]+/g) ?? [],
+    restore_guests: data.getAll("restore_guests").map(Number),
+    accept_untested: data.getAll("accept_untested"),
+    old_system_is_off: data.has("old_system_is_off"),
+    lower_expected_votes: data.has("lower_expected_votes"),
+  };
+}
+
+export function wireReplace(id) {
+  const dialog = byId("replace-dialog");
+  const path = `/api/hosts/${id}/replace`;
+  const form = () => byId("replace-form");
+  let checks = 0;
+  let hasOwnCards = false;
+
+  async function check(request = requestOf(form())) {
+    const mine = ++checks;
+    byId("replace-go").disabled = true;
+    setText(byId("replace-verdict"), "Checking…");
+    try {
+      // Until the operator changes the cards, provd proposes them again, for example after an inspection.
+      const html = await fragment("POST", `${path}?dry_run=true`, { ...request, cards: hasOwnCards ? request.cards : undefined });
+      // Only the last check counts, in whatever order they end.
+      if (mine === checks) merge(form(), html);
+    } catch (problem) {
+      if (!(problem instanceof Problem)) throw problem;
+      if (mine === checks) setText(byId("replace-verdict"), problem.message);
+    }
+  }
+
+  async function inspect() {
+    const mac = byId("replace-mac");
+    const spare = mac.selectedOptions[0].dataset.host;
+    try {
+      await post(spare ? `/api/hosts/${spare}/inspect` : `/api/sightings/${mac.value}/inspect`, {});
+      await check();
+      setText(byId("replace-verdict"), `Let ${mac.value} boot from the network, then check again.`);
+    } catch (problem) {
+      if (!(problem instanceof Problem)) throw problem;
+      setText(byId("replace-verdict"), problem.message);
+    }
+  }
+
+  byId("main").addEventListener("click", async ({ target }) => {
+    if (target.closest("[data-opens=replace-dialog]")) {
+      hasOwnCards = false;
+      await check({});
+    } else if (target.closest("#replace-again")) await check();
+    else if (target.closest("#replace-inspect")) await inspect();
+    else if (target.closest("[data-act=snapshot]")) {
+      say("Reading its settings…");
+      await attempt(async () => {
+        await post(`/api/hosts/${id}/snapshots`, {});
+        say("The snapshot is up to date.");
+      });
+      await refresh();
+    }
+  });
+
+  dialog.addEventListener("change", ({ target: { name } }) => {
+    if (name === "mac") {
+      hasOwnCards = false;
+      check({ ...requestOf(form()), disks: [], serial: undefined, server_type: undefined });
+    } else if (name && !["hostname", "restore_guests"].includes(name)) {
+      hasOwnCards ||= name.startsWith("card-");
+      check();
+    }
+  });
+
+  wireForm("replace-form", async () => {
+    const force = byId("replace-confirm").dataset.overrides.split(",").filter(Boolean);
+    const snapshot = Number(form().dataset.snapshot) || undefined;
+    const operation = await post(path, { ...requestOf(form()), force, snapshot });
+    location.assign(`/ops/${operation.id}`);
+  });
+}
