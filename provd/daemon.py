@@ -104,7 +104,8 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         services.start_soon(parts.notifier.serve)
         member_hardware = MemberHardware(parts.fleet, parts.cluster_connection)
         services.start_soon(until_available, "the hardware check", member_hardware.serve)
-        services.start_soon(until_available, "the regular snapshots", parts.snapshots.serve)
+        if config.proxmox.snapshots:
+            services.start_soon(until_available, "the regular snapshots", parts.snapshots.serve)
         services.start_soon(until_available, "the check for updates", parts.pending_updates.serve)
         watch = partial(certificates.serve, parts.fleet, parts.cluster_monitor, https_expiry(config))
         services.start_soon(until_available, "the certificate check", watch)

@@ -62,6 +62,8 @@ proxmox:
   #iso_mirror: ""
   # Put a member into HA maintenance before a rebuild, so that HA migrates its guests first.
   #drain: false
+  # Save the settings of each member daily and after each operation, so that provd can replace a dead one.
+  #snapshots: true
 
 credentials:
   # crypt(3) hash of the root password for new hosts. Create it with: mkpasswd -m yescrypt (package whois)

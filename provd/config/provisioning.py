@@ -169,6 +169,8 @@ class ProxmoxSection:
     """SHA-256 of the API certificate: 32 upper-case pairs with colons."""
     drain: bool = False
     """Put a member into HA maintenance before its rebuild, unless the rebuild sets it."""
+    snapshots: bool = True
+    """Take a snapshot of each member daily and after each operation."""
     installer_url: WebUrl = ""
     """Another web server that has vmlinuz, initrd.img and proxmox.iso. Empty: provd's own images."""
     api_port: Port = 8006

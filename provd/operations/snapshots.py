@@ -33,7 +33,7 @@ from provd.store.cluster import snapshots
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
 
-LOOK_SECONDS = 600.0
+LOOK_SECONDS = 60.0
 EVERY = timedelta(days=1)
 RETRY = timedelta(hours=1)
 FAILURES_UNTIL_NOTICE = 3

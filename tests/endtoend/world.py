@@ -446,6 +446,8 @@ async def open_world(directory: Path, *, members: int = 1, trusted: bool = False
             document["server"]["image_url"] = f"http://127.0.0.1:{image_port}"
 
         world.configure(through_the_proxy)
+        # Otherwise a test would get snapshots or not, depending on how long it takes.
+        world.configure(lambda document: document["proxmox"].update(snapshots=False))
         await world.more_members(members)
         try:
             yield world

@@ -2,6 +2,9 @@
 
 from collections import Counter
 
+from attrs import evolve
+
+from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.fates import Fate
@@ -10,6 +13,7 @@ from provd.domain.disks.recognition import is_called
 from provd.domain.disks.resolution import UnclearDisk, resolve
 from provd.domain.machines.power import PowerState
 from provd.domain.text.wording import capitalized, duration
+from provd.preflight.checks.ceph import packages
 from provd.preflight.facts import listed
 from provd.preflight.preflight import PreflightReport, run_checks
 from provd.preflight.replacement.facts import ReplacementFacts
@@ -19,7 +23,7 @@ from provd.profile.restore import network
 
 OLD_SYSTEM, QUORUM = "old system", "quorum"
 
-_RUNNING_MEMBER = frozenset({"disks", "settings", "ceph redundancy"})
+_RUNNING_MEMBER = frozenset({"disks", "settings"})
 """These checks of a rebuild need a member that runs."""
 
 
@@ -234,7 +238,27 @@ def ceph(facts: ReplacementFacts) -> Check | None:
     return facts.newcomer.untested(Untested.CEPH, message, f"Ceph {facts.ceph.release}")
 
 
-CHECKS = (access, old_system, quorum, new_key, snapshot, cards, disks, data_disks, guests, ha, ceph)
+def ceph_packages(facts: ReplacementFacts) -> Check | None:
+    if not facts.ceph.release:
+        return None
+    risks = Risks(ceph_services=frozenset({"osd", *facts.ceph.daemons}), ceph_release=facts.ceph.release)
+    return packages(evolve(facts.newcomer, risks=risks))
+
+
+CHECKS = (
+    access,
+    old_system,
+    quorum,
+    new_key,
+    snapshot,
+    cards,
+    disks,
+    data_disks,
+    guests,
+    ha,
+    ceph,
+    ceph_packages,
+)
 
 
 def run_replacement_checks(facts: ReplacementFacts) -> PreflightReport:

@@ -5,7 +5,6 @@ from collections.abc import Mapping, Sequence
 import trio
 from attrs import evolve, frozen
 
-from provd.cluster.status.risks import Risks
 from provd.config.provisioning import Config
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.recognition import recognize
@@ -66,8 +65,7 @@ class ReplacementReader:
                 links=links,
                 script_problem=facts.restoration.script_problem,
             )
-            ceph = Risks(ceph_services=frozenset({"osd", *old.ceph.daemons}), ceph_release=old.ceph.release)
-            newcomer = evolve(newcomer, restoration=restoration, risks=ceph if old.ceph.release else None)
+            newcomer = evolve(newcomer, restoration=restoration)
         found = ReplacementFacts(
             request=request,
             host=host,

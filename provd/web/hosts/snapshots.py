@@ -33,7 +33,9 @@ class SavedSnapshotList(TypedDict):
     error: str | None
     """Why the last attempt failed."""
     paused: str | None
-    """Why provd takes none now."""
+    """Why provd cannot take one now."""
+    regular: bool
+    """`proxmox.snapshots` is on."""
 
 
 def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
@@ -54,6 +56,7 @@ def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
         "checked_at": rfc3339(attempt.succeeded_at) if attempt and attempt.succeeded_at else None,
         "error": attempt.error or None if attempt else None,
         "paused": paused or (NO_KEY if parts.cluster_access.credentials.key is None else None),
+        "regular": parts.config.proxmox.snapshots,
     }
 
 

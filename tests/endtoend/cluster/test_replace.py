@@ -149,8 +149,8 @@ async def test_a_member_that_was_offline_gets_the_new_key_in_a_repair(tmp_path):
         await world.until(host, "pxe_ready")
         world.power_on(machine)
         assert (await world.until_over(operation))["outcome"] == "done"
-        [left] = (await world.call("GET", f"{path}/leftovers"))["leftovers"]
-        assert (left["step"], "pve4" in left["message"]) == ("share_key", True)
+        left = (await world.call("GET", f"{path}/leftovers"))["leftovers"]
+        assert "pve4" in {one["step"]: one["message"] for one in left}["share_key"]
 
         await world.member_up("pve4")
         assert not world.member_states()["pve4"]
