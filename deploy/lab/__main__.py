@@ -68,6 +68,8 @@ async def _ready(made: homelab.Lab) -> None:
     async with made.client(os.environ.get("PROVD_API_TOKEN")) as client:
         with trio.move_on_after(READY_SECONDS):
             await wait_for_rebuilds(client, made.specs)
+            if any(spec.register and spec.hostname for spec in made.specs):
+                (await client.post("/api/cluster/import", json={})).raise_for_status()
             return
     print(
         f"some hosts cannot be rebuilt after {READY_SECONDS:.0f} s, see their pages",

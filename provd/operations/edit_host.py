@@ -74,11 +74,11 @@ class HostEditor:
         _check_idle(db, old)
         others = [one for one in hosts.everyone(db) if one.id != old.id]
         members = member_machines.current(db)
+        if new.hostname != old.hostname:
+            self._check_can_rename(db, old, members)
         if (new.hostname, new.mac) != (old.hostname, old.mac):
             _check_unique(new, others)
             _check_is_own_member(old, new, members)
-        if new.hostname != old.hostname:
-            self._check_can_rename(db, old, members)
         if new.mac != old.mac and boot_once.find(db, old.id) is not None:
             raise Invalid(f"{old.hostname} waits to boot a tool: cancel that first", "mac")
         if new.options.address != old.options.address:

@@ -28,6 +28,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
         page.locator("#open-rebuild").click()
         expect(dialog.get_by_label("Move its guests")).to_be_checked()
         expect(dialog.get_by_label("Move its guests")).to_be_in_viewport()
+        expect(page.locator("#rebuild-plan")).to_contain_text("pve3 leaves the cluster")
         expect(go).to_be_disabled()
         dialog.get_by_label("may restart").check()
         expect(go).to_be_enabled()

@@ -7,6 +7,8 @@ from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.placement import Way, plan
 from provd.preflight.facts import Facts, listed
 
+MOVE_FIRST = "Select “Move its guests to other members first” (`--drain`)."
+
 
 def guests(facts: Facts) -> Check | None:
     if (survey := _of_member(facts)) is None:
@@ -27,9 +29,7 @@ def guests(facts: Facts) -> Check | None:
             f"{_count(len(here), 'guest')} would be lost with the local disks, {running} of them running: "
             f"{listed([_described(guest) for guest in here])}.",
             evidence,
-            "Let provd move them to other members first (`drain`)."
-            if can
-            else "Migrate or back them up first. Disks on shared storage are kept.",
+            MOVE_FIRST if can else "Migrate or back them up first. Disks on shared storage are kept.",
         )
     members = _failover_nodes(facts, survey)
     if not members:
@@ -85,9 +85,7 @@ def own_guest(facts: Facts) -> Check | None:
     moving = guests(facts)
     if facts.drains and moving is not None and not moving.blocks:
         return warning("provd", f"{facts.own_guest}. It moves to another member first.")
-    return impossible(
-        "provd", f"{facts.own_guest}.", advice="Let provd move the guests of this host first (`drain`)."
-    )
+    return impossible("provd", f"{facts.own_guest}.", advice=MOVE_FIRST)
 
 
 def ha(facts: Facts) -> Check | None:
@@ -118,7 +116,7 @@ def ha(facts: Facts) -> Check | None:
             "ha",
             f"{facts.name} runs {count}. HA would treat them as failed and restart them on other members.",
             evidence,
-            "Put it into HA maintenance first (`drain`), so that its services move to other members.",
+            MOVE_FIRST,
         )
     if facts.member is not None and not facts.member.online:
         return blocked(
