@@ -150,7 +150,7 @@ def _change(client: Client, changes: Json, done: str) -> None:
 
 def _report_pending(view: Json) -> None:
     if view["pending"]:
-        click.echo(f"{', '.join(view['pending'])}: applies when {view['waiting_for']} has ended", err=True)
+        click.echo(f"Waiting for {view['waiting_for']}: {', '.join(view['pending'])}", err=True)
 
 
 def _shown(value: object) -> str:

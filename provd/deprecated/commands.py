@@ -13,6 +13,9 @@ from provd.cli.errors import Blocked
 
 Callback = Callable[..., None]
 
+DEFAULT_DATABASE = "/var/lib/provd/provd.db"
+"""An installation without a configuration has only this."""
+
 
 def install(provd: click.Group) -> None:
     def wrap(wrapper: Callback, *names: str) -> None:
@@ -32,8 +35,8 @@ def install(provd: click.Group) -> None:
 def _without_daemon(run: Callback, /, **arguments: object) -> None:
     context = click.get_current_context()
     client: Client = context.obj
-    file = client.config_file or DEFAULT_CONFIG
-    is_local = not context.find_root().params["server"] and os.access(file, os.R_OK)
+    files = [client.config_file] if client.config_file else [DEFAULT_CONFIG, DEFAULT_DATABASE]
+    is_local = not context.find_root().params["server"] and any(os.access(file, os.R_OK) for file in files)
     if is_local and client.is_offline:
         from provd.deprecated.offline_client import OfflineClient
 

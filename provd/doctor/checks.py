@@ -17,6 +17,7 @@ from provd.doctor import addresses, storage
 from provd.doctor import dhcp as dhcp_checks
 from provd.doctor import ports as port_checks
 from provd.doctor.clock import check_clock
+from provd.doctor.first_start import unconfirmed_network
 from provd.doctor.ports import Port, Transport
 from provd.doctor.runner import Probe, run
 from provd.domain.checks import Check, blocked, ok, unknown, warning
@@ -132,6 +133,8 @@ def local(look: Callable[..., Iterable[Check]], *arguments: object) -> Callable[
 
 def check_interface(config: Config) -> Iterable[Check]:
     name, subnet = config.pxe.interface, config.pxe.subnet
+    if not config.network_confirmed:
+        return [unconfirmed_network("interface")]
     if not config.pxe.enabled or name is None or subnet is None:
         return [ok("interface", NOT_USED)]
     return port_checks.check_interface(name, subnet)

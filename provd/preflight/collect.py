@@ -196,6 +196,7 @@ class Preflight:
             image=ExternalInstaller(elsewhere) if elsewhere else image.release if image else None,
             boot_mode=self._boot_mode(image),
             public_url=self._config.server.public_url,
+            network_confirmed=self._config.network_confirmed,
             hardware=told.hardware if told is not None else None,
             others=tuple(_other(one) for one in hosts.everyone(db) if one.id != host_id),
             survey=survey,

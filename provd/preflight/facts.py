@@ -108,6 +108,7 @@ class Facts:
     boot_mode: BootMode = BootMode.PLAIN
     public_url: str
     """Where the installer sends its report."""
+    network_confirmed: bool = True
     hardware: Hardware | None
     others: tuple[OtherHost, ...]
     survey: Survey | str | None

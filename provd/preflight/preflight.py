@@ -59,6 +59,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     # Can it be installed?
     image.image,
     image.download,
+    installation.network_boot,
     installation.memory_size,
     installation.plan,
     installation.answer,

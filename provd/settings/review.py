@@ -2,26 +2,19 @@
 
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
-from provd.domain.checks import Check, blocked, ok, warning
+from provd.doctor import first_start
+from provd.domain.checks import Check, ok, warning
 from provd.settings.layers import layers_of
 
 
 def unconfirmed_network() -> Check:
-    return blocked(
-        "Network",
-        "Network boot is off until an administrator confirms the network.",
-        advice="Confirm it on the page Settings, or with `provd settings confirm-network`.",
-    )
+    return first_start.unconfirmed_network("Network")
 
 
 def root_password(is_set: bool) -> Check:
     if is_set:
         return ok("Root password", "New hosts get the password that was set.")
-    return blocked(
-        "Root password",
-        "No root password is set for new hosts.",
-        advice="Set one on the page Settings, or with `provd settings root-password`.",
-    )
+    return first_start.no_root_password("Root password")
 
 
 def example_values(config: Config, server_types: ServerTypes) -> Check:

@@ -12,6 +12,7 @@ from provd.config.server_types import ServerType, ServerTypes
 from provd.config.yaml_types import typed
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, Invalid, Problem
+from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.operations import TRAITS
 from provd.domain.text.input_parser import EMPTY, InputErrors, show_path
 from provd.domain.text.secrets import Secret
@@ -205,6 +206,12 @@ class Settings:
             before, after = plan_or_reason(self._config, old, host), plan_or_reason(config, new, host)
             if isinstance(after, str) and not isinstance(before, str):
                 raise Conflict(f"{host.hostname} could not be installed with these settings: {after}")
+            if (
+                isinstance(before, InstallPlan)
+                and isinstance(after, InstallPlan)
+                and not before.root_password_hash
+            ):
+                before = evolve(before, root_password_hash=after.root_password_hash)  # It waits for one.
             if (one := running.get(host.id)) and (before, _set_up(old)) != (after, _set_up(new)):
                 raise Conflict(
                     f"{one.kind} {one.id} of {host.hostname} uses these settings. Save them when it has ended"

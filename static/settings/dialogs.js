@@ -21,8 +21,8 @@ function write(value, [name, ...rest], item) {
 
 // What the form has no input for stays as it is in `value`.
 const merged = (value, form) => inputsOf(form)
-  .filter(({ name }) => name)
-  .reduce((result, input) => write(result, input.name.split("."), valueOf(input) || null), value);
+  .filter(({ dataset }) => dataset.path)
+  .reduce((result, input) => write(result, input.dataset.path.split("."), valueOf(input) || null), value);
 
 function showFieldsOf(form) {
   const selected = form.querySelector("select").value;
@@ -34,11 +34,11 @@ function open(id, value) {
   const form = byId(id).querySelector("form");
   clearErrors(form);
   for (const input of form.querySelectorAll("[data-kind]")) {
-    if (!input.name) {
+    if (!input.dataset.path) {
       input.value = chosen.name;
       input.readOnly = Boolean(chosen.name);
-    } else if (read(value, input.name) !== undefined) {
-      fill(input, read(value, input.name));
+    } else if (read(value, input.dataset.path) !== undefined) {
+      fill(input, read(value, input.dataset.path));
     }
   }
   showFieldsOf(form);

@@ -36,7 +36,7 @@ function showErrors(form, problem, prefix) {
   for (const { path, detail } of problem.errors) {
     const key = path.join(".");
     const inner = prefix.every((name, place) => name === path[place]) ? path.slice(prefix.length).join(".") : null;
-    const input = inputsOf(form).find(({ name }) => inner === name || (name && inner?.startsWith(`${name}.`)));
+    const input = inputsOf(form).find(({ dataset: { path: name } }) => inner === name || (name && inner?.startsWith(`${name}.`)));
     if (!input) {
       others.push(`${key}: ${detail}.`);
       continue;
@@ -54,7 +54,7 @@ function showErrors(form, problem, prefix) {
 
 export const invalid = (path, detail) => new Problem(422, detail, null, [{ path, detail }]);
 
-// Like `wireForm`. `save` gets the form, and returns what to say. `prefix` returns the path that the names
+// Like `wireForm`. `save` gets the form, and returns what to say. `prefix` returns the path that the paths
 // of the inputs are relative to.
 export function wireSaving(id, save, prefix = () => []) {
   wireForm(id, async () => {

@@ -18,7 +18,7 @@ main.addEventListener("input", ({ target }) => {
 
 // Text areas are left alone by a refresh, and other inputs keep what they show.
 main.addEventListener("refreshing", ({ detail: next }) => {
-  for (const input of main.querySelectorAll("section [data-kind][name*='.'], #identity")) {
+  for (const input of main.querySelectorAll("section [data-path*='.'], #identity")) {
     const now = next.querySelector(`#${input.id}`);
     if (!now || edited.has(input.id)) continue;
     input.disabled = now.disabled;
@@ -36,9 +36,9 @@ function proposeFor(name) {
 }
 
 async function save(inputs) {
-  const { pending, waiting_for: running } = await change(Object.fromEntries(inputs.map((input) => [input.name, valueOf(input)])));
+  const { pending, waiting_for: running } = await change(Object.fromEntries(inputs.map((input) => [input.dataset.path, valueOf(input)])));
   for (const input of inputs) edited.delete(input.id);
-  return inputs.some(({ name }) => pending.includes(name)) ? `Saved. It applies when ${running} has ended.` : "Saved.";
+  return inputs.some(({ dataset }) => pending.includes(dataset.path)) ? `Saved. It waits for ${running}.` : "Saved.";
 }
 
 // The network is confirmed as a whole, with what provd has proposed.
@@ -54,7 +54,7 @@ wireSaving("password-form", async () => {
   return "Saved.";
 });
 
-const bodyOf = (form) => Object.fromEntries(inputsOf(form).map((input) => [input.name, valueOf(input)]));
+const bodyOf = (form) => Object.fromEntries(inputsOf(form).map((input) => [input.dataset.path, valueOf(input)]));
 
 function reveal(id, secret, note) {
   const result = byId(id);

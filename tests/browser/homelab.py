@@ -15,8 +15,8 @@ from attrs import define
 
 from deploy.lab.machine.machine import Machine
 from endtoend.world import Json, World, open_world
-from provd.config.provisioning import load_config
 from provd.domain.lifecycle import State
+from provd.settings.layers import load_file
 from provd.store.database import open_store
 from provd.web.http import auth
 from provd.wiring import database_path
@@ -62,7 +62,7 @@ class Homelab:
         return self.do(self._sign_in_link)
 
     async def _sign_in_link(self) -> str:
-        with open_store(database_path(load_config(self.world.lab.configuration, {}))) as store:
+        with open_store(database_path(load_file(self.world.lab.configuration, {}))) as store:
             return (await auth.create_sign_in_link(store, self.url)).reveal()
 
     # --- another operator, who uses the API ---

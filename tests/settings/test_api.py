@@ -175,8 +175,24 @@ async def test_hosts_and_running_rebuilds_keep_their_settings(opened):
             {"server_types.x": TYPE, "server.allowed_hosts": ["provd.ts.example"]}
         )
         assert (status, view["pending"]) == (200, ["server.allowed_hosts"])
-        assert view["waiting_for"].startswith("rebuild 1 of")
+        assert view["waiting_for"].startswith("the end of rebuild 1 of")
         assert not api.parts.config.server.allowed_hosts
+
+
+async def test_a_broken_file_delays_settings_instead_of_stopping_provd(opened, tmp_path):
+    async with opened() as api:
+        (tmp_path / "server-types.yaml").write_text("server_types: [")
+        _, view = await api.change({"pxe.unknown": "menu"})
+        assert view["waiting_for"].startswith(f"a correction of {tmp_path}/server-types.yaml")
+
+
+async def test_rebuilds_are_blocked_without_network_and_root_password(opened):
+    async with opened() as api:
+        await api.change({"server_types.compute": TYPE})
+        host = await host_in(api.parts, State.REGISTERED)
+        status, text = await api.call("POST", f"/api/hosts/{host.id}/rebuild", {})
+        assert status == 409
+        assert {"network boot", "root password"} <= {one["name"] for one in json.loads(text)["checks"]}
 
 
 async def test_the_export_is_read_back(opened, tmp_path):

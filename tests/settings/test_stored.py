@@ -4,8 +4,11 @@ import subprocess
 
 import pytest
 
+from provd.domain.disks.names import parse_disk
+from provd.domain.disks.resolution import UnclearDisk, resolve
 from provd.domain.errors import ConfigError, Invalid
 from provd.domain.installation.install_plan import parse_root_password_hash
+from provd.domain.machines.hardware import Disk
 from provd.domain.text.secrets import Secret
 from provd.settings import layers
 from provd.settings.layers import load_settings
@@ -75,3 +78,12 @@ def test_hashes_as_openssl_does(password):
     assert Secret(sha512_crypt(password.encode(), "saltSALT./012345", 1234)) == parse_root_password_hash(
         expected
     )
+
+
+def test_the_default_type_never_guesses_a_disk():
+    names = [parse_disk("System disk")]
+    data, system = Disk(device="/dev/sda"), Disk(device="/dev/sdb", system=True)
+    assert resolve(names, [data]) == (data,)
+    assert resolve(names, [data, system]) == (system,)
+    with pytest.raises(UnclearDisk):
+        resolve(names, [data, Disk(device="/dev/nvme0n1")])

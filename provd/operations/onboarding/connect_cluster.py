@@ -57,6 +57,10 @@ class ClusterConnector:
     fleet: Fleet
     _lock: trio.Lock = field(init=False, factory=trio.Lock)
 
+    @property
+    def is_busy(self) -> bool:
+        return self._lock.locked()
+
     async def find(self, address: str) -> tuple[IPAddress, str]:
         """The IP address of a member, and its fingerprint. Raises `Invalid` and `Conflict`."""
         self._require_no_cluster()

@@ -1,5 +1,6 @@
 """Whether the machine can be installed: memory, plan, answer file, disks."""
 
+from provd.doctor.first_start import no_root_password, unconfirmed_network
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.installation.products import installer_release
 from provd.domain.machines.power import WakeOnLan
@@ -68,6 +69,10 @@ def memory_size(facts: Facts) -> Check:
     )
 
 
+def network_boot(facts: Facts) -> Check | None:
+    return None if facts.network_confirmed else unconfirmed_network("network boot")
+
+
 def plan(facts: Facts) -> Check:
     if isinstance(facts.plan, str):
         return impossible("plan", f"The configuration is not valid: {facts.plan}.")
@@ -84,11 +89,7 @@ def answer(facts: Facts) -> Check | None:
     if isinstance(facts.plan, str):
         return None
     if not facts.plan.root_password_hash:
-        return impossible(
-            "root password",
-            "No root password is set for new hosts.",
-            advice="Set one on the page Settings, or with `provd settings root-password`.",
-        )
+        return no_root_password("root password")
     release = version_of(facts.image if isinstance(facts.image, str) else _last_release(facts))
     wrong = preview_answer(facts.host, facts.plan, facts.hardware, release, facts.public_url).wrong
     for_release = f"for the {wording.release(release)} installer"

@@ -66,7 +66,7 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
     config, access = parts.config, parts.cluster_access
     has_hosts = bool(parts.store.read_cached(hosts.everyone))
     done = {
-        FirstStep.NETWORK: config.network_confirmed,
+        FirstStep.NETWORK: parts.settings.wanted.network_confirmed,
         FirstStep.CLUSTER: has_hosts if access.exists else access.created is not None,
         FirstStep.ROOT_PASSWORD: config.credentials.root_password_hash is not None,
         FirstStep.IMAGE: bool(config.proxmox.installer_url or parts.store.read_cached(images.everything)),

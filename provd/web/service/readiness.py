@@ -34,6 +34,7 @@ from provd.store import activity, hosts, images, inventory_outbox
 from provd.store.database import now
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
+from provd.web.service.running import what_runs
 
 PAGES: Mapping[str, str] = {
     "Network": "/doctor",
@@ -90,7 +91,11 @@ def readiness_check_view(check: Check) -> ReadinessCheckView:
 
 
 def network(parts: Parts) -> Check:
-    return interface(parts) if parts.config.network_confirmed else review.unconfirmed_network()
+    if parts.config.network_confirmed:
+        return interface(parts)
+    if parts.settings.wanted.network_confirmed:
+        return warning("Network", f"It is confirmed, and waits for {what_runs(parts) or 'its start'}.")
+    return review.unconfirmed_network()
 
 
 def interface(parts: Parts) -> Check:

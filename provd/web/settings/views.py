@@ -38,7 +38,7 @@ class SettingsView(TypedDict):
     pending: Sequence[str]
     """The saved keys that apply as soon as nothing is running."""
     waiting_for: str
-    """What is running, if keys are pending."""
+    """What the pending keys wait for."""
 
 
 def settings_view(parts: Parts) -> SettingsView:
