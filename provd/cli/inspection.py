@@ -81,6 +81,7 @@ def _discovered(client: Client, text: str) -> Mac | None:
 @click.option("--gateway", metavar="IP")
 @click.option("--dns", metavar="IP")
 @click.option("--new-cluster", metavar="NAME", help="Create a cluster with this host.")
+@click.option("--force", is_flag=True, help="Start although a check blocks it.")
 @wait_option
 @yes_option
 @output_option
@@ -94,6 +95,7 @@ def install(
     gateway: str | None,
     dns: str | None,
     new_cluster: str | None,
+    force: bool,
     waits: bool,
     yes: bool,
     output: str,
@@ -110,6 +112,8 @@ def install(
         "address": {**(found["address"] or {}), **given} or None,
         "new_cluster": new_cluster,
     }
+    if force:
+        request["force"] = request["hostname"].lower()
     erased = "; ".join(f"{described(disk)}: {contents(disk)}" for disk in disks)
     confirm(f"This installs {request['hostname']} on {found['machine']}, and erases {erased}. Continue?", yes)
     started = client.post(f"/api/hosts/{host_id}/install", request)

@@ -46,6 +46,8 @@ class InstallRequest:
     """Default: the installer keeps its DHCP lease."""
     new_cluster: str | None = None
     """The name of a cluster that the host creates, if provd has none."""
+    force: str | None = None
+    """The new name, typed to continue although a check blocks the rebuild. Not for a new cluster."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -107,7 +109,7 @@ class MachineAdder:
         host, identity = await self.fleet.change(lambda change: self._prepare(change, host_id, request, by))
         try:
             if request.new_cluster is None:
-                return await self.rebuilds.start(host_id, RebuildRequest(), by)
+                return await self.rebuilds.start(host_id, RebuildRequest(force=request.force), by)
             return (await self.creator.start(ClusterRequest(name=request.new_cluster, hosts=(host_id,)), by))[
                 0
             ]

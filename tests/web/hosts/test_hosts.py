@@ -231,14 +231,13 @@ async def test_the_last_view_is_remembered(parts: Parts) -> None:
 
 
 async def test_an_introduction_without_hosts(parts: Parts) -> None:
-    """How to add the first host: with the form, curl or YAML."""
+    """The guide asks for the members of the configured cluster, until there is a host."""
     page = Page(await html(parts, "/"))
     assert "hidden" in page.by_id("hosts-section")
-    for words in ("curl http://127.0.0.1:8080/api/hosts", "boot_disk: /dev/nvme0n1"):
-        assert words in page.text
+    assert page.by_id("step-cluster")["aria-current"] == "step"
     await register(parts, "pve1")
     page = Page(await html(parts, "/"))
-    assert "empty" not in page.all("id")
+    assert "first-steps" not in page.all("id")
     assert "hidden" not in page.by_id("hosts-section")
 
 
