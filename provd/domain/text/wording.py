@@ -4,8 +4,10 @@ UNITS = ((1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB"))
 
 
 def capitalized(sentence: str) -> str:
-    """With a capital letter at the start. Unlike `str.capitalize`, keeps the others."""
-    return sentence[:1].upper() + sentence[1:]
+    """With a capital letter at the start, unless it begins with a name like pve3 or provd."""
+    first = sentence.partition(" ")[0]
+    is_name = first.startswith("provd") or any(letter.isdigit() for letter in first)
+    return sentence if is_name else sentence[:1].upper() + sentence[1:]
 
 
 def size(count: int) -> str:
