@@ -82,7 +82,7 @@ def quorum(facts: ReplacementFacts) -> Check | None:
         f"{facts.name} there. If {facts.name} still ran them, their shared disks would be destroyed."
     )
     if facts.request.lower_expected_votes:
-        return warning(QUORUM, message, votes)
+        return warning(QUORUM, message, votes, f"Make sure that {facts.name} stays off.")
     advice = (
         "Allow it: in the dialog, with `--lower-expected-votes`, or with `lower_expected_votes` in the API."
     )
@@ -131,19 +131,21 @@ def cards(facts: ReplacementFacts) -> Check | None:
         else "Inspect the machine first, or enter the addresses of its cards."
     )
     configured = None if isinstance(newcomer.plan, str) else newcomer.plan.management_nic
-    mac = next((one.mac for one in seen.links if one.name == configured), None) if seen else None
-    ports = network.management_ports(facts.old) & {one.name for one in facts.old_cards}
-    if ports and (mac or newcomer.host.mac) not in map(facts.cards.get, ports):
-        message = (
-            f"The installer sets the address up on {mac or newcomer.host.mac}, so this card has to take the "
-            f"name {' or '.join(sorted(ports))}."
-        )
+    ports = sorted(network.management_ports(facts.old) & {one.name for one in facts.old_cards})
+    carriers = [facts.cards[name] for name in ports if name in facts.cards]
+    if ports and not configured and newcomer.host.mac not in carriers:
+        message = f"The installer sets the address up on the boot card, so that must be {' or '.join(ports)}."
         return blocked("cards", message, mapping, "Choose another mapping, or let it boot from another card.")
     if missing := sorted(network.used_cards(facts.old) - facts.cards.keys()):
         message = f"No card takes the name {listed(missing)}, which the network of {facts.name} uses."
         return blocked("cards", message, mapping, advice)
+    if configured and carriers:
+        message = (
+            f"Its server type has management_nic {configured}. The installer must call {carriers[0]} so."
+        )
+        return warning("cards", message, mapping, "Otherwise choose a server type without management_nic.")
     if seen is None and len(facts.cards) > 1:
-        return warning("cards", f"provd has not seen the cards of this machine: {mapping}.")
+        return warning("cards", "provd has not seen the cards of this machine.", mapping, "Inspect it first.")
     return ok("cards", f"{mapping}. Connect each card to the network of its name.")
 
 
@@ -207,7 +209,8 @@ def guests(facts: ReplacementFacts) -> Check | None:
             f"{facts.name} to the directory of the member with the replica, and start it there.",
         )
     if counts.keys() & {Fate.BACKUP, Fate.UNKNOWN, Fate.LOST}:
-        return warning("guests", f"Some guests may have no disks ({summary}). Their configurations stay.")
+        message = f"Some guests may have no disks ({summary}). Their configurations stay."
+        return warning("guests", message, advice="If the old system disk still works, keep it.")
     return ok("guests", f"No guest is lost ({summary})." if summary else f"{facts.name} has no guests.")
 
 

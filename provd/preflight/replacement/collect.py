@@ -15,9 +15,8 @@ from provd.domain.errors import Conflict, Invalid, ProfileFailed, StoreError, St
 from provd.domain.hosts import Host, HostId, Mac
 from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import State
-from provd.domain.machines.hardware import Hardware, Link
+from provd.domain.machines.hardware import Link
 from provd.domain.machines.identity import parse_label
-from provd.installer.answer import ASSUMED_RELEASE
 from provd.installer.plan import plan_or_reason
 from provd.preflight.collect import Preflight
 from provd.preflight.facts import Facts, Restoration
@@ -51,7 +50,7 @@ class ReplacementReader:
         old, unread = await self._open(snapshot)
         old_cards = [Link(name, Mac(mac)) for mac, name in network.cards(old).items()] if old else []
         new_host = self._new_host(host, request, old)
-        cards = self._cards(new_host, request, candidate, old, old_cards)
+        cards = _cards(request, candidate, old, old_cards)
         facts = await self.preflight.collect(host_id, request.cluster_password, drain=False)
         newcomer = self._as_newcomer(facts, new_host, candidate, request)
         if snapshot is not None and old is not None:
@@ -113,30 +112,6 @@ class ReplacementReader:
             options=evolve(host.options, address=address, disks=request.disks or host.options.disks),
         )
 
-    def _cards(
-        self,
-        host: Host,
-        request: ReplaceRequest,
-        candidate: Candidate | None,
-        old: Settings | None,
-        old_cards: Sequence[Link],
-    ) -> Mapping[str, Mac]:
-        if candidate is None:
-            return {one.name: one.mac for one in old_cards}
-        seen = candidate.inspected.links if candidate.inspected is not None else None
-        if request.cards is not None:
-            check_cards(request.cards, old_cards, seen)
-            return request.cards
-        if old is None:
-            return {}
-        # The installer sets the address up on this card, so it takes the name that had the address.
-        server_type = self.old_system.profiles.server_types.of(host)
-        configured = server_type.management_nic if server_type is not None else None
-        mac = next((one.mac for one in seen or () if one.name == configured), candidate.mac)
-        ports = network.management_ports(old) & {one.name for one in old_cards}
-        boot = Link(min(ports or network.used_cards(old), default=""), mac)
-        return propose_cards(old_cards, network.used_cards(old), seen or [Link("", mac)], boot)
-
     def _as_newcomer(
         self, facts: Facts, host: Host, candidate: Candidate | None, request: ReplaceRequest
     ) -> Facts:
@@ -169,7 +144,7 @@ class ReplacementReader:
         return evolve(
             facts,
             host=evolve(host, memory_mib=candidate.memory_mib),
-            hardware=_hardware(candidate),
+            hardware=None,  # The live system does not know the names that the installer gives the cards.
             lookup=evolve(facts.lookup, found=found),
             others=tuple(one for one in facts.others if one.hostname != spare),
             power=None,
@@ -192,6 +167,23 @@ def find_candidate(db: Db, host: Host, mac: Mac | None) -> Candidate | None:
     return Candidate(mac=mac, spare=spare, inspected=inspection.machine, memory_mib=inspection.memory_mib)
 
 
+def _cards(
+    request: ReplaceRequest, candidate: Candidate | None, old: Settings | None, old_cards: Sequence[Link]
+) -> Mapping[str, Mac]:
+    if candidate is None:
+        return {one.name: one.mac for one in old_cards}
+    seen = candidate.inspected.links if candidate.inspected is not None else None
+    if request.cards is not None:
+        check_cards(request.cards, old_cards, seen)
+        return request.cards
+    if old is None:
+        return {}
+    # The installer sets the address up on the boot card, so that takes the name that had the address.
+    used = network.used_cards(old)
+    boot = Link(min(network.management_ports(old) & used or used, default=""), candidate.mac)
+    return propose_cards(old_cards, used, seen or [boot], boot)
+
+
 def _check_request(host: Host, request: ReplaceRequest) -> None:
     if request.mac in (None, host.mac):
         for field in ("cards", "serial"):
@@ -211,11 +203,3 @@ def _snapshot(db: Db, host: Host, wanted: int | None) -> Snapshot | None:
             return one
     known = ", ".join(str(one.id) for one in kept) or "none"
     raise Invalid(f"{host.hostname} has no snapshot {wanted}. It has: {known}", "snapshot")
-
-
-def _hardware(candidate: Candidate) -> Hardware | None:
-    if (seen := candidate.inspected) is None:
-        return None
-    return Hardware(
-        identity=seen.key, product=seen.product, installer=ASSUMED_RELEASE, links=seen.links, disks=seen.disks
-    )
