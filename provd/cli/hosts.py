@@ -295,12 +295,21 @@ def rebuild(
     print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
     if report.get("steps") and not yes:
         click.echo(click.wrap_text(f"Steps: {' → '.join(report['steps'])}"), err=True)
-    confirm(f"This erases {', '.join(report['disks']) or 'the disk'} of {name}. Continue?", yes)
+    confirm(
+        f"This erases {', '.join(report['disks']) or 'the disk'} of {name}{given_up(report)}. Continue?", yes
+    )
     if report.get("serials"):
         body["disks"] = report["serials"]
     if force:  # It must not cover a check that begins to block later. An empty list would cover all.
         body["force_only"] = [check["name"] for check in report["checks"] if check["overridable"]] or ["none"]
     finish(client, client.post(path, {**body, "force": name if force else None}), waits, output)
+
+
+def given_up(report: Json) -> str:
+    """The guests that a forced rebuild does not move, as the end of a sentence."""
+    if not any(check["name"] == "guests" and check["overridable"] for check in report["checks"]):
+        return ""
+    return f", and gives up its guests {', '.join(report.get('guests', ()))}".rstrip()
 
 
 def lacks_password(report: Json) -> bool:

@@ -18,6 +18,7 @@ KINDS: dict[str, str] = {
     Kind.DECOMMISSION: "removal",
     Kind.REPLACE: "replacement",
     Kind.PROFILE: "profile update",
+    Kind.RETURN: "end of maintenance",
     Kind.WIPE: "disk erasure",
 }
 

@@ -4,12 +4,15 @@ from ipaddress import ip_address
 
 from attrs import evolve
 
+from provd.cli.status import described
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Reason
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
+from provd.store.cluster import renewals
+from provd.store.database import now
 from provd.web.words import prose
-from web.page_lab import EVIL, Page, active, end, get, host_in, html, snapshot_of
+from web.page_lab import EVIL, Page, active, app_of, end, get, host_in, html, snapshot_of
 
 
 def see_member(parts, guests, *, online=True):
@@ -66,3 +69,24 @@ async def test_pages_use_words_for_states(parts):
 
 def test_backticks_become_code_and_nothing_else_does():
     assert prose("run `a <b>` or ` <i>") == "run <code>a &lt;b&gt;</code> or ` &lt;i&gt;"
+
+
+async def test_a_renewal_shows_on_the_first_page_and_in_the_status(parts):
+    """Its waiting members need attention, and cannot be edited."""
+    first, second = [await host_in(parts, State.READY, f"pve{number}", number) for number in (1, 2)]
+    assert (await (await get(parts, "/api/status")).get_json())["renewal"] is None
+    await parts.store.write(
+        lambda db: renewals.start(
+            db, [second.id], started_by="me", restart_guests=False, window=None, at=now()
+        )
+    )
+    page = Page(await html(parts, "/?show=waiting"))
+    assert page.tiles == ["pve2"]
+    assert "Still to be erased and rebuilt: pve2." in page.text
+    assert (
+        described((await (await get(parts, "/api/status")).get_json())["renewal"]) == "rebuild: pve2 waiting"
+    )
+    for host, status in ((first, 200), (second, 409)):
+        body = {"server_type": "mirror"}
+        response = await app_of(parts).test_client().post(f"/api/hosts/{host.id}/edit", json=body)
+        assert response.status_code == status
