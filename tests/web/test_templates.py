@@ -1,0 +1,18 @@
+"""Mistakes in templates that only show in a rare state of a page."""
+
+import pytest
+from jinja2 import meta, nodes
+
+from provd.web.rendering import environment
+
+
+@pytest.mark.parametrize("name", environment().list_templates())
+def test_a_template_imports_the_macros_that_it_calls(name):
+    """An included part must not depend on what its page happens to import."""
+    jinja = environment()
+    tree = jinja.parse(jinja.loader.get_source(jinja, name)[0])
+    called = {call.node.name for call in tree.find_all(nodes.Call) if isinstance(call.node, nodes.Name)}
+    own = {macro.name for macro in tree.find_all(nodes.Macro)} | {"caller", "super"}
+    for statement in tree.find_all(nodes.FromImport):
+        own |= {one if isinstance(one, str) else one[1] for one in statement.names}
+    assert (called - own) & meta.find_undeclared_variables(tree) == set()
