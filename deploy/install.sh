@@ -1,8 +1,7 @@
 #!/bin/sh
-# Installs or updates provd on a Debian host. Run it as root from a checkout. It never overwrites an existing
-# configuration.
+# Installs or updates provd on a Debian host. Run it as root from a checkout. It changes no configuration.
 #
-#   deploy/install.sh               install this version, and restart the service if it is running
+#   deploy/install.sh               start provd and print a sign-in link; or update it, and restart it if it runs
 #   deploy/install.sh --rollback    return to the version before the last update
 #   deploy/install.sh --remove      remove provd, but not its configuration, database and images
 #   deploy/install.sh --purge       remove provd and all its data
@@ -11,8 +10,7 @@
 #   --no-deps     install neither Python libraries nor Debian packages, for tests without a network
 #
 # provd is copied, not built as a wheel, which would need a build backend that is not in the lock file.
-# /opt/provd/N has version N: venv with the locked libraries, lib with provd, and its systemd unit. /opt/provd/current
-# leads to the active one. A running provd keeps the files that it was started with.
+# This script only builds the new version in /opt/provd. The rest is `provd setup`, in provd/setup.
 set -eu
 
 root= action=install deps=yes
@@ -27,81 +25,43 @@ while [ $# -gt 0 ]; do
 done
 
 here=$(CDPATH= cd -- "$(dirname -- "$0")/.." && pwd)
-. "$here/deploy/setup.sh"
 # Always with -I: do not import modules from the current directory or PYTHONPATH.
 python=${PYTHON:-/usr/bin/python3}
 home=$root/opt/provd
-units=$root/usr/local/lib/systemd/system
-own_unit=$root/etc/systemd/system/provd.service
-manual=$root/usr/local/share/man/man1/provd.1
-completion_bash=$root/usr/local/share/bash-completion/completions/provd
-completion_zsh=$root/usr/local/share/zsh/site-functions/_provd
-completion_fish=$root/usr/local/share/fish/vendor_completions.d/provd.fish
 umask 022
-PATH=$PATH:/usr/sbin:/sbin  # missing after a plain `su`
 
 die() { echo "install.sh: $*" >&2; exit 1; }
 say() { echo "install.sh: $*"; }
-service() { # service VERB... : call systemctl, if this is the running system
-    if [ -z "$root" ] && [ -d /run/systemd/system ]; then systemctl "$@"; fi
-}
-
-# activate NUMBER : use this version, and restart the service if it is running or has failed.
-activate() {
-    ln -sfn "$1" "$home/current.new"
-    mv -T "$home/current.new" "$home/current"
-    mkdir -p "$units"
-    install -m 644 "$home/$1/provd.service" "$units/provd.service"
-    service daemon-reload
-    verb=try-restart
-    if service is-failed --quiet provd.service; then verb=restart; fi
-    service $verb provd.service && return
-    reason=$(service show --property=StatusText --value provd.service)
-    undo=
-    [ $action = rollback ] || undo=". To return to the previous version: $0 --rollback"
-    die "provd does not start: ${reason:-see journalctl -u provd}$undo"
-}
+has_venv() { "$python" -I -c 'import venv, ensurepip' 2>/dev/null; }
 
 [ -n "$root" ] || [ "$(id -u)" -eq 0 ] || die "run it as root, or with --root DIR"
-current=$(readlink "$home/current" || echo 0)
 
-case $action in
-    rollback)
-        [ -d "$home/$((current - 1))" ] || die "there is no previous version in $home"
-        activate $((current - 1))
-        say "the previous version is active again: $("$root/usr/local/bin/provd" --version)"
-        exit ;;
-    remove | purge)
-        if [ -e "$units/provd.service" ]; then service disable --now provd.service; fi
-        rm -rf "$home" "$root/usr/local/bin/provd" "$units/provd.service" \
-            "$manual" "$completion_bash" "$completion_zsh" "$completion_fish"
-        service daemon-reload
-        if [ $action = remove ]; then
-            say "provd is removed. Its data is still in /etc/provd and /var/lib/provd; --purge deletes it"
-            exit
-        fi
-        rm -rf "$root/etc/provd" "$root/var/lib/provd" "$root/run/provd" "$own_unit" "$own_unit.d"
-        if [ -z "$root" ] && id provd >/dev/null 2>&1; then userdel provd; fi
-        say "provd and all its data are removed"
-        exit ;;
-esac
+# --- Python -----------------------------------------------------------------------------------------
 
-# --- requirements -----------------------------------------------------------------------------------
-
+if [ $action = install ] && [ $deps = yes ] && [ -z "$root${PYTHON-}" ] && ! has_venv; then
+    say "installing with apt: python3-venv"
+    apt-get update -qq || true  # It fails for Proxmox's enterprise repository without a subscription.
+    PATH=$PATH:/usr/sbin:/sbin DEBIAN_FRONTEND=noninteractive \
+        apt-get install -y -qq --no-install-recommends python3-venv ca-certificates >/dev/null || true
+fi
 "$python" -I -c 'import sys; sys.exit(sys.version_info < (3, 11))' 2>/dev/null ||
     die "$python is missing or older than 3.11. Set PYTHON to another one"
-"$python" -I -c 'import venv, ensurepip' 2>/dev/null || die "the Python module venv is missing. Run: apt install python3-venv"
-missing=
-if [ $deps = yes ] && [ -z "$root" ]; then install_packages "$here/deploy/debian/packages"; fi
+if [ $action != install ]; then
+    exec "$python" -IB -c 'import sys; sys.path.insert(0, sys.argv[1]); from provd.setup.__main__ import main
+main(*sys.argv[2:])' "$here" $action "$root" $deps
+fi
+has_venv || die "the Python module venv is missing. Run: apt install python3-venv"
 
 # --- the libraries ----------------------------------------------------------------------------------
 
-new=$home/$((current + 1))
+new=$home/$(($(readlink "$home/current" || echo 0) + 1))
 rm -rf "$new"
 mkdir -p "$new"
-# Start with a copy of the active libraries, unless the Python version has changed, as after a distribution upgrade.
+# Start with a copy of the active libraries, unless the Python version has changed, as after a distribution upgrade,
+# or they are from pip and contain another provd.
 version='import sys; print(*sys.version_info[:2], sep=".")'
-if [ "$("$home/current/venv/bin/python" -I -c "$version" 2>/dev/null)" = "$("$python" -I -c "$version")" ]; then
+if [ -d "$home/current/lib" ] &&
+    [ "$("$home/current/venv/bin/python" -I -c "$version" 2>/dev/null)" = "$("$python" -I -c "$version")" ]; then
     cp -a --reflink=auto "$home/current/venv" "$new/venv"
 else
     say "creating $new/venv"
@@ -119,7 +79,7 @@ fi
 
 mkdir "$new/lib"
 cp -R "$here/provd" "$here/static" "$new/lib"
-cp "$here/systemd/provd.service" "$new"
+cp "$here/systemd/provd.service" "$here/deploy/debian/packages" "$new/lib/provd/setup"
 find "$new/lib" -name __pycache__ -type d -prune -exec rm -rf {} +
 chmod -R u=rwX,go=rX "$new/lib"
 # Compile now, because the service cannot write to /opt.
@@ -127,38 +87,4 @@ chmod -R u=rwX,go=rX "$new/lib"
 site=$("$new/venv/bin/python" -I -c 'import sysconfig; print(sysconfig.get_path("purelib"))')
 echo ../../../../lib > "$site/provd.pth"
 
-mkdir -p "$root/usr/local/bin"
-# -P: do not import from the current directory.
-printf '%s\n' '#!/bin/sh' 'exec "$(readlink -f /opt/provd/current)/venv/bin/python" -P -m provd "$@"' \
-    > "$root/usr/local/bin/provd.new"
-chmod 755 "$root/usr/local/bin/provd.new"
-mv "$root/usr/local/bin/provd.new" "$root/usr/local/bin/provd"
-
-# The manual page and the completion are generated from the definitions of the commands.
-if [ $deps = yes ]; then
-    generate() { # generate FILE COMMAND...
-        file=$1; shift
-        mkdir -p "$(dirname "$file")"
-        "$new/venv/bin/python" -P -m provd "$@" > "$file"
-    }
-    generate "$manual" man-page
-    generate "$completion_bash" completion bash
-    generate "$completion_zsh" completion zsh
-    generate "$completion_fish" completion fish
-fi
-
-# --- user, configuration, unit ----------------------------------------------------------------------
-
-[ -n "$root" ] || create_user
-create_configuration "$here/deploy/examples" "$root"
-if [ -e "$own_unit" ]; then
-    say "$own_unit is kept, and replaces the unit of this version. Move your settings to a drop-in" \
-        "(systemctl edit provd), then delete that file"
-fi
-activate $((current + 1))
-for old in "$home"/*; do # Keep this version and the previous one. Version 0.1 had no numbers.
-    case ${old##*/} in current | "$current" | $((current + 1))) ;; *) rm -rf "$old" ;; esac
-done
-if [ $fresh = yes ]; then next_steps; else say "provd is up to date"; fi
-[ -z "$missing" ] || say "warning: provd needs packages that could not be installed." \
-    "Run apt install $missing, then restart provd" >&2
+exec "$new/venv/bin/python" -I -m provd.setup install "$root" $deps

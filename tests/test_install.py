@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 CHECKOUT = Path(__file__).parent.parent
+EXAMPLE = CHECKOUT / "deploy/examples/provisioning.yaml"
 SCRIPT = CHECKOUT / "deploy" / "install.sh"
 
 
@@ -34,23 +35,23 @@ def root(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 
 def test_everything_is_where_the_unit_looks(root: Path) -> None:
-    """Program, configuration and unit lie where systemd and provd expect them."""
+    """Program and unit lie where systemd expects them. No example is active."""
     assert os.access(root / "usr/local/bin/provd", os.X_OK)
     unit = root / "usr/local/lib/systemd/system/provd.service"
     assert unit.read_text() == (CHECKOUT / "systemd" / "provd.service").read_text()
-    assert (root / "etc/provd/provisioning.yaml").stat().st_mode & 0o777 == 0o640
+    assert list((root / "etc/provd").iterdir()) == []
     assert (root / "etc/provd").stat().st_mode & 0o777 == 0o750
     assert (root / "opt/provd/current/lib/static").is_dir()
 
 
 def test_the_installed_copy_runs(root: Path) -> None:
-    """The installed interpreter finds the copied package, which loads the installed configuration."""
+    """The installed interpreter finds the copied package, which loads a configuration."""
     program = (
         "import sys, provd.config.provisioning as c; from pathlib import Path; print(c.__file__);"
         "c.load_config(Path(sys.argv[1]), {})"
     )
     result = subprocess.run(
-        [root / "opt/provd/1/venv/bin/python", "-P", "-c", program, root / "etc/provd/provisioning.yaml"],
+        [root / "opt/provd/1/venv/bin/python", "-P", "-c", program, EXAMPLE],
         capture_output=True,
         text=True,
         check=True,
@@ -73,7 +74,7 @@ def test_the_current_directory_is_not_imported(root: Path, tmp_path: Path) -> No
 def test_an_update_keeps_the_configuration_and_replaces_the_program(root: Path) -> None:
     """A second run changes no file of the operator. The previous version stays, for a rollback."""
     own = root / "etc/provd/provisioning.yaml"
-    before = own.read_text()
+    before = EXAMPLE.read_text()
     own.write_text("# mine\n" + before)
     unit = root / "etc/systemd/system/provd.service"
     unit.parent.mkdir(parents=True)
@@ -84,7 +85,7 @@ def test_an_update_keeps_the_configuration_and_replaces_the_program(root: Path) 
         assert result.returncode == 0, result.stderr
     assert (own.read_text(), unit.read_text()) == ("# mine\n" + before, "[Service]\n")
     assert f"{unit} is kept" in result.stdout
-    assert "Edit" not in result.stdout
+    assert "provd is up to date" in result.stdout
     new = int(str((root / "opt/provd/current").readlink()))
     assert {path.name for path in (root / "opt/provd").iterdir()} == {str(new - 1), str(new), "current"}
     assert not (root / "opt/provd/current/lib/provd/removed_long_ago.py").exists()

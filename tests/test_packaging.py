@@ -58,12 +58,13 @@ def test_all_programs_have_their_debian_package():
 
 
 @pytest.mark.parametrize(("apt", "left"), [('touch -- "$@"', ""), ("exit 100", "hdparm nvme-cli")])
-def test_the_script_installs_missing_packages_or_names_them(tmp_path, apt, left):
+def test_setup_installs_missing_packages_or_names_them(tmp_path, apt, left):
     for package in PACKAGES.keys() - {"hdparm", "nvme-cli"}:
         (tmp_path / package).touch()
     programs = {"dpkg-query": '[ -e "$4" ] && echo installed', "apt-get": apt}
-    script = f'. {CHECKOUT}/deploy/setup.sh; install_packages {LIST}; echo "$missing"'
-    done = run(tmp_path, "sh", "-euc", script, programs=programs)
+    script = "from provd.setup.machine import install_packages; print(*install_packages())"
+    # -S: deploy/install.sh also runs it without provd's libraries.
+    done = run(tmp_path, sys.executable, "-S", "-c", script, programs=programs, PYTHONPATH=str(CHECKOUT))
     assert done.stdout.splitlines() == ["Installing with apt: hdparm nvme-cli", left]
 
 

@@ -5,7 +5,7 @@ RUN apt-get update && apt-get install --yes --no-install-recommends ca-certifica
 WORKDIR /source
 COPY requirements.lock .
 COPY tests/requirements.lock tests/
-COPY deploy/environment.sh deploy/setup.sh deploy/
+COPY deploy/environment.sh deploy/
 COPY deploy/debian deploy/debian
 COPY deploy/examples deploy/examples
 COPY systemd systemd

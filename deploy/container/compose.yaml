@@ -1,4 +1,5 @@
 # deploy/docs/install.md describes the set-up. `docker compose up -d` builds the image and starts provd.
+# `docker compose logs` has the sign-in link.
 services:
   provd:
     image: provd
@@ -12,6 +13,7 @@ services:
     # not a restart of the machine. Without it, each start pauses running operations.
     ipc: host
     volumes:
+      # May be empty: settings from the dashboard are in the database.
       - ./config:/etc/provd:ro
       - state:/var/lib/provd
     read_only: true

@@ -32,6 +32,9 @@ def sign_in(client: Client, user: str | None, role: str) -> None:
             f"The browser warns about provd's certificate. Compare its SHA-256:\n{link['fingerprint']}",
             err=True,
         )
+    for problem in () if client.is_offline else client.get("/api/status")["problems"]:
+        if problem["name"] == "Public URL":
+            click.echo(f"Warning: the link may not work. {problem['message']} {problem['advice']}", err=True)
 
 
 @click.group()

@@ -114,6 +114,10 @@ class Client:
             headers = {"Authorization": f"Bearer {token}"} if token else {}
             return open_client(self.login["url"], certificate=self.login["certificate"], headers=headers)
         if self.is_offline:
+            if self.socket == SERVICE and (reason := service_failure()):
+                raise Unreachable(
+                    f"provd does not start: {reason}\nCorrect this, then run `systemctl restart provd`"
+                )
             raise Unreachable(
                 f"provd is not running on this machine ({self.socket}). Start it with `systemctl start "
                 "provd`, or use the provd of another machine with `provd login URL`"
@@ -189,6 +193,23 @@ class Client:
         close = get_close_matches(name, names, n=1)
         advice = f"Did you mean {close[0]}?" if close else "`provd host list` shows all hosts"
         raise Failed(f"Host {name} not found. {advice}")
+
+
+def service_failure() -> str:
+    """Why the systemd service ended. Empty: it was stopped, or there is none."""
+    import subprocess
+
+    command = ["systemctl", "show", "--property=Result,ExecMainStatus,StatusText", "provd.service"]
+    try:
+        shown = subprocess.run(command, capture_output=True, text=True, timeout=5).stdout
+    except (OSError, subprocess.TimeoutExpired):
+        return ""
+    found = dict(line.partition("=")[::2] for line in shown.splitlines())
+    if found.get("Result", "success") == "success":
+        return ""
+    # After another exit code, the text may still be that of the running daemon.
+    is_mistake = (found["Result"], found.get("ExecMainStatus")) == ("exit-code", str(WrongUse.exit_code))
+    return (is_mistake and found.get("StatusText")) or "`systemctl status provd` shows why"
 
 
 def problem_of(response: "Response") -> click.ClickException:

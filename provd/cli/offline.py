@@ -17,7 +17,8 @@ from typing import IO, Any
 import attrs
 import trio
 
-from provd.cluster.credentials.files import credentials_dir, read_cluster_credentials
+from provd.cli.credential_files import check_credential_files
+from provd.cluster.credentials.files import credentials_dir
 from provd.config.provisioning import Config, describe, read_credential
 from provd.daemon import sole_daemon
 from provd.doctor.checks import examine
@@ -95,7 +96,7 @@ def check_config(file: Path | None) -> tuple[str, list[Check]]:
     with as_owner(config.paths.state_dir):
         if has_file and not os.access(config.source, os.R_OK, effective_ids=True):
             raise ConfigError(f"provd's user cannot read {config.source}")
-        read_cluster_credentials(config.credentials, credentials)
+        check_credential_files(config, os.environ)
         read_credential(config.credentials.infrastructure_token_file, "infrastructure-token", credentials)
         read_targets(config, credentials)
         if config.https.certificate_file is not None:

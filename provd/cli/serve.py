@@ -9,6 +9,7 @@ from pathlib import Path
 import trio
 
 from provd import daemon
+from provd.cli.credential_files import check_credential_files
 from provd.cli.offline import owner_of
 from provd.config.provisioning import DEFAULT_CONFIG
 from provd.domain.errors import ConfigError, ProvdError, Refused, StoreDamaged, leaves_of
@@ -38,6 +39,7 @@ def serve(arguments: Sequence[str]) -> int:
                 f"{config.paths.state_dir} belongs to {owner.pw_name}, who could not open files created by "
                 f"root. Run: runuser -u {owner.pw_name} -- provd serve"
             )
+        check_credential_files(config, os.environ)
         journal.set_up(sys.stderr, os.environ)
         trio.run(daemon.run, config, os.environ)
     except* (ProvdError, OSError) as group:

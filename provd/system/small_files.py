@@ -2,6 +2,8 @@
 
 import codecs
 import os
+import pwd
+import shlex
 import stat
 from pathlib import Path
 from typing import IO
@@ -24,14 +26,39 @@ def read_file(path: Path, limit: int, *, private: bool = False) -> bytes:
 
     `private` refuses a file that others than its owner can access.
     """
+    if private:
+        _check_private(path)
     # O_NONBLOCK: opening a FIFO would wait for a writer.
     with open(path, "rb", opener=lambda name, flags: os.open(name, flags | os.O_NONBLOCK)) as file:
         status = os.fstat(file.fileno())
         if not stat.S_ISREG(status.st_mode):
             raise ValueError("not a regular file")
-        if private and status.st_mode & (stat.S_IRWXG | stat.S_IRWXO):
-            raise ValueError("users other than its owner can access it; run chmod 600 on it")
         return read_at_most(file, limit)
+
+
+def _check_private(path: Path) -> None:
+    """Raises `ValueError` with all that has to change, so that one correction is enough."""
+    user, file = _own_user(), shlex.quote(str(path))
+    try:
+        status = path.stat()
+    except PermissionError as exc:
+        raise ValueError(f"the user {user} cannot enter its directory; move it to /etc/provd") from exc
+    problems, is_shared = {}, status.st_mode & (stat.S_IRWXG | stat.S_IRWXO)
+    if os.geteuid() not in (0, status.st_uid) and (
+        is_shared or not os.access(path, os.R_OK, effective_ids=True)
+    ):
+        problems[f"it does not belong to the user {user}"] = f"chown {user} {file}"
+    if is_shared:
+        problems["users other than its owner can access it"] = f"chmod 600 {file}"
+    if problems and stat.S_ISREG(status.st_mode):
+        raise ValueError(f"{', and '.join(problems)}; run {' && '.join(problems.values())}")
+
+
+def _own_user() -> str:
+    try:
+        return pwd.getpwuid(os.geteuid()).pw_name
+    except KeyError:
+        return str(os.geteuid())
 
 
 def read_at_most(file: IO[bytes], limit: int) -> bytes:

@@ -24,7 +24,7 @@ async def test_a_wrong_url_and_a_wrong_clock(tmp_path: Path) -> None:
     async with trio.open_nursery() as nursery:
         nursery.start_soon(checks.watch)
         with trio.fail_after(TIMEOUT):
-            while checks.clock.result is Result.OK:
+            while Result.OK in (checks.clock.result, checks.public_url.result):
                 await trio.sleep(0.01)
         nursery.cancel_scope.cancel()
     assert checks.clock.result is Result.BLOCKED

@@ -10,6 +10,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tomllib
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, contextmanager, suppress
 from hashlib import sha256
@@ -27,11 +28,14 @@ from namespaces import obstacle
 from timeouts import TIMEOUT
 
 CHECKOUT = Path(__file__).parents[2]
-CHECKOUT_INSIDE, LIBRARIES_INSIDE = "/srv/provd", "/srv/libraries"
+CHECKOUT_INSIDE, LIBRARIES_INSIDE, BACKEND_INSIDE = "/srv/provd", "/srv/libraries", "/srv/backend"
+LINK = "https://192.0.2.1:8080/sign-in?token="
+"""How a sign-in link begins, after `Container.connect`."""
 CACHE = Path("/var/cache/provd-tests")
 NEEDED = re.findall(r"^[^#\s]+", (CHECKOUT / "deploy/debian/packages").read_text(), re.MULTILINE)
 PACKAGES = ",".join(["systemd-sysv", "passwd", "iproute2", "python3-venv", *NEEDED])
 """The name of a cached file system has their digest, so a change builds a new one."""
+MORE_PACKAGES = {"bookworm": "", "trixie": ",git"}
 NO_MANUALS = """\
 for each in doc locale man; do
     rm -r "$1/usr/share/$each"
@@ -47,7 +51,7 @@ NUMBERS = count(1)
 ENVIRONMENT = {
     "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin",
     "PIP_NO_INDEX": "1",
-    "PIP_FIND_LINKS": LIBRARIES_INSIDE,
+    "PIP_FIND_LINKS": f"{LIBRARIES_INSIDE} {BACKEND_INSIDE}",
 }
 
 MISSING = [each for each in ("systemd-nspawn", "mmdebstrap", "nsenter", "curl") if shutil.which(each) is None]
@@ -73,16 +77,18 @@ def cached(name: str, build: Callable[[Path], None]) -> Path:
 
 
 def debian(release: str) -> Path:
+    packages = PACKAGES + MORE_PACKAGES[release]
+
     def build(new: Path) -> None:
         options = (
             "--quiet",
             "--variant=essential",
-            f"--include={PACKAGES}",
+            f"--include={packages}",
             f"--extract-hook={NO_MANUALS}",
         )
         run("mmdebstrap", *options, release, str(new))
 
-    return cached(f"{release}-{digest(PACKAGES + NO_MANUALS)}", build)
+    return cached(f"{release}-{digest(packages + NO_MANUALS)}", build)
 
 
 def libraries(release: str) -> Path:
@@ -96,6 +102,25 @@ def libraries(release: str) -> Path:
         run(*pip, "--require-hashes", f"--python-version={python}", f"-r{wanted}", f"--dest={new}")
 
     return cached(f"libraries-{python}-{digest(lock)}", build)
+
+
+def build_backend() -> Path:
+    """Wheels of what pip needs to build provd's own."""
+    needed = tomllib.loads((CHECKOUT / "pyproject.toml").read_text())["build-system"]["requires"]
+
+    def build(new: Path) -> None:
+        run(
+            sys.executable,
+            "-m",
+            "pip",
+            "download",
+            "--quiet",
+            "--only-binary=:all:",
+            f"--dest={new}",
+            *needed,
+        )
+
+    return cached(f"build-{digest(str(needed))}", build)
 
 
 def requirements(lock: str, python: str) -> Iterator[str]:
@@ -207,6 +232,22 @@ class Container:
         network = ("nsenter", f"--target={self.leader}", "--net")
         return run(*network, "curl", "--silent", "--show-error", "--noproxy", "*", *options, url)
 
+    def connect(self) -> None:
+        """Plug in the network."""
+        self.run("ip", "link", "add", "eth0", "type", "veth", "peer", "name", "switch0")
+        for end in ("eth0", "switch0"):
+            self.run("ip", "link", "set", end, "up")
+        self.run("ip", "address", "add", "192.0.2.1/24", "dev", "eth0")
+
+    def traces(self) -> set[str]:
+        """All files, users, groups and units, but no files that systemd changes all the time."""
+        changing = ("/srv", "/root/.cache", "/tmp", "/var/log", "/var/tmp")
+        prune = [word for path in changing for word in ("-path", path, "-prune", "-o")]
+        found = self.run("find", "/", "-xdev", *prune, "!", "-type", "d", "-print")
+        found += self.run("cat", "/etc/passwd", "/etc/group")
+        found += self.run("systemctl", "list-unit-files", "--no-legend")
+        return set(found.splitlines())
+
 
 def next_message(messages: socket.socket, sender: subprocess.Popen[bytes]) -> str:
     """The next notification, sd_notify(3). Fails if the sender ends."""
@@ -233,6 +274,7 @@ def container(release: str) -> Iterator[Container]:
         for each in (root, changes, work):
             each.mkdir()
         mount("overlay", str(root), f"lowerdir={debian(release)},upperdir={changes},workdir={work}")
-        machine = Container(root, {CHECKOUT: CHECKOUT_INSIDE, libraries(release): LIBRARIES_INSIDE})
+        wheels = {libraries(release): LIBRARIES_INSIDE, build_backend(): BACKEND_INSIDE}
+        machine = Container(root, {CHECKOUT: CHECKOUT_INSIDE, **wheels})
         stack.callback(machine.cut_power)
         yield machine

@@ -1,10 +1,10 @@
-"""Builds the Debian package, and installs it with `deploy/proxmox-container`."""
+"""Builds the Debian package, and installs it or the checkout with `deploy/proxmox-container`."""
 
 import os
 import sys
 from pathlib import Path
 
-from service.container import CHECKOUT, Container, libraries, run
+from service.container import CHECKOUT, ENVIRONMENT, Container, libraries, run
 
 PACKAGE_INSIDE = "/tmp/provd.deb"
 PROXMOX = {
@@ -39,16 +39,17 @@ def build_package(directory: Path) -> Path:
     return Path(built.strip())
 
 
-def install_package(machine: Container, package: Path, directory: Path) -> str:
-    """What the script prints. It keeps the package in PACKAGE_INSIDE."""
+def proxmox_container(machine: Container, directory: Path, *arguments: str) -> str:
+    """What the script prints. It keeps a package in PACKAGE_INSIDE."""
     programs = directory / "programs"
-    programs.mkdir()
+    programs.mkdir(exist_ok=True)
     for name, script in PROXMOX.items():
         (programs / name).write_text(f"#!/bin/sh\n{script}")
         (programs / name).chmod(0o755)
     return run(
-        *(f"{CHECKOUT}/deploy/proxmox-container", "--id", "100", str(package)),
+        *(f"{CHECKOUT}/deploy/proxmox-container", *arguments),
         PATH=f"{programs}:{os.environ['PATH']}",
         LEADER=str(machine.leader),
-        PACKAGE=str(package),
+        PACKAGE=arguments[-1],
+        **{name: value for name, value in ENVIRONMENT.items() if name != "PATH"},
     )

@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 import time
 from collections.abc import Callable
 from pathlib import Path
@@ -12,8 +13,8 @@ import pytest
 from images.iso_maker import make_iso
 from provd.doctor.clock import STA_UNSYNC
 from provd.doctor.clock import status as kernel_clock
-from service.container import CHECKOUT_INSIDE, PYTHON, Container, container, needs_containers
-from service.package import PACKAGE_INSIDE, build_package, install_package
+from service.container import CHECKOUT_INSIDE, LINK, PYTHON, Container, container, needs_containers
+from service.package import PACKAGE_INSIDE, build_package, proxmox_container
 from timeouts import TIMEOUT
 
 pytestmark = needs_containers
@@ -28,17 +29,26 @@ MAC = "52:54:00:00:00:01"
 
 
 @pytest.mark.parametrize("release", ["bookworm", "trixie"])
-def test_checkout(release: str) -> None:
-    """provd comes back after mistakes, updates and a power failure. Then it is removed without a trace."""
+def test_checkout(release: str, tmp_path: Path) -> None:
+    """One command starts provd.
+
+    Configured anew, it comes back after mistakes, updates and a power failure. It is removed without a trace.
+    """
     with container(release) as machine:
         machine.power_on()
-        before = traces(machine)
-        connect(machine)
-        machine.run(INSTALL)
-        configuration(machine).write_text(CONFIG)
+        before = machine.traces()
+        machine.connect()
+        if release == "trixie":
+            assert LINK in machine.run(INSTALL)
+            starts_without_answering_dhcp(machine)
+        else:
+            assert LINK in proxmox_container(machine, tmp_path, "--id", "100")
+            starts_without_answering_dhcp(machine)
+        machine.run("sh", "-ec", "systemctl stop provd; rm -rf /var/lib/provd/* /run/provd/*")
+        configure(machine)
         machine.run("provd", "check-config")
         import_image(machine)
-        machine.run("systemctl", "enable", "--now", "provd")
+        machine.run("systemctl", "start", "provd")
         wait_until(
             lambda: re.search(r"sign in at http\S+/sign-in\?token=", machine.run("journalctl", "-u", "provd"))
         )
@@ -50,11 +60,15 @@ def test_checkout(release: str) -> None:
             assert machine.run("readlink", "/opt/provd/current").strip() == version
             assert is_offered_the_installer(machine)
         fail_power(machine)
+        machine.run("systemctl", "disable", "--now", "provd")
+        assert "provd is up to date" in proxmox_container(machine, tmp_path, "--update", "100")
+        for question, answer in (("is-active", "inactive"), ("is-enabled", "disabled")):
+            assert machine.run("systemctl", question, "provd", check=False).strip() == answer
         machine.run(INSTALL, "--remove")
         assert configuration(machine).read_text() == CONFIG
         assert (machine.root / "var/lib/provd/provd.db").exists()
         machine.run(INSTALL, "--purge")
-        assert traces(machine) == before
+        assert machine.traces() == before
 
 
 def test_package(tmp_path: Path) -> None:
@@ -64,9 +78,11 @@ def test_package(tmp_path: Path) -> None:
         machine.power_on()
         # Only the installation from a checkout needs these.
         machine.run("dpkg", "--purge", "python3-venv", f"python{PYTHON['trixie']}-venv")
-        before = traces(machine)
-        connect(machine)
-        assert "https://192.0.2.1:8080/sign-in?token=" in install_package(machine, package, tmp_path)
+        before = machine.traces()
+        machine.connect()
+        assert LINK in proxmox_container(machine, tmp_path, "--id", "100", str(package))
+        starts_without_answering_dhcp(machine)
+        configure(machine)
         assert "Image" in problems(machine)
         import_image(machine)
         correct_a_mistake(machine)
@@ -77,11 +93,24 @@ def test_package(tmp_path: Path) -> None:
         assert is_offered_the_installer(machine)
         fail_power(machine)
         machine.run("dpkg", "--purge", "provd")
-        assert traces(machine) - before == set()
+        assert machine.traces() - before == set()
 
         # A group that has other members outlives the purge. The next installation uses it.
         machine.run("sh", "-c", "groupadd --system provd && usermod --append --groups provd nobody")
-        machine.run("sh", "-ec", f". {CHECKOUT_INSIDE}/deploy/setup.sh; create_user; id provd")
+        shutil.copy(package, machine.root / "srv/provd.deb")
+        assert LINK in machine.run("dpkg", "--install", "/srv/provd.deb")
+
+
+def starts_without_answering_dhcp(machine: Container) -> None:
+    assert list(configuration(machine).parent.iterdir()) == []
+    assert machine.run("systemctl", "is-enabled", "provd").strip() == "enabled"
+    assert machine.run("ss", "--udp", "--listening", "--no-header") == ""
+
+
+def configure(machine: Container) -> None:
+    """With files, as in release 0.4."""
+    configuration(machine).write_text(CONFIG)
+    machine.run("cp", f"{CHECKOUT_INSIDE}/deploy/examples/server-types.yaml", "/etc/provd")
 
 
 def import_image(machine: Container) -> None:
@@ -90,11 +119,26 @@ def import_image(machine: Container) -> None:
 
 
 def correct_a_mistake(machine: Container) -> None:
-    """`systemctl status` shows the mistake until a restart with the correct file."""
+    """The status shows each mistake until a restart with the correct file."""
     configuration(machine).write_text(CONFIG.replace("pxe:", "pixie:"))
     machine.run("systemctl", "restart", "provd", check=False)
     shown = machine.run("systemctl", "status", "provd", check=False)
     assert re.search(r"Active: failed.*Status: .*provisioning.yaml.*pixie", shown, re.DOTALL), shown
+    assert "pixie" in machine.run("provd", "status", check=False)
+
+    files = "cluster_token_file: token, cluster_password_file: password, root_password_hash"
+    configuration(machine).write_text(CONFIG.replace("root_password_hash", files))
+    machine.run("sh", "-ec", "cd /etc/provd; touch token password; chmod 644 token; chmod 600 password")
+    machine.run("systemctl", "restart", "provd", check=False)
+    shown = machine.run("provd", "status", check=False)
+    assert "run chown provd /etc/provd/token && chmod 600 /etc/provd/token" in shown
+    assert "run chown provd /etc/provd/password" in shown
+
+    configuration(machine).write_text(CONFIG.replace("192.0.2.1:", "192.0.2.99:"))
+    machine.run("systemctl", "restart", "provd")
+    wait_until(lambda: '"blocked"' in machine.download("http://localhost:8080/healthz"))
+    assert "the link may not work. http://192.0.2.99:8080" in machine.run("provd", "sign-in")
+
     configuration(machine).write_text(CONFIG)
     machine.run("systemctl", "restart", "provd")
     assert problems(machine).keys() == {"Machines"}
@@ -126,8 +170,8 @@ def fail_power(machine: Container) -> None:
     machine.cut_power()
     machine.power_on()
     assert "'eth0' not found" in problems(machine)["Network"]
-    connect(machine)
-    wait_until(lambda: "Network" not in problems(machine))
+    machine.connect()
+    wait_until(lambda: not problems(machine).keys() & {"Network", "Public URL"})
     assert not is_offered_the_installer(machine)
     [operation] = status(machine)["operations"]
     assert operation["paused"]
@@ -135,14 +179,6 @@ def fail_power(machine: Container) -> None:
 
 def configuration(machine: Container) -> Path:
     return machine.root / "etc/provd/provisioning.yaml"
-
-
-def connect(machine: Container) -> None:
-    """Plug in the network that provd is configured for."""
-    machine.run("ip", "link", "add", "eth0", "type", "veth", "peer", "name", "switch0")
-    for end in ("eth0", "switch0"):
-        machine.run("ip", "link", "set", end, "up")
-    machine.run("ip", "address", "add", "192.0.2.1/24", "dev", "eth0")
 
 
 def is_offered_the_installer(machine: Container) -> bool:
@@ -166,13 +202,3 @@ def wait_until(condition: Callable[[], object]) -> None:
     while not condition():
         assert time.monotonic() < deadline
         time.sleep(0.2)
-
-
-def traces(machine: Container) -> set[str]:
-    """All files, users, groups and units, but no files that systemd changes all the time."""
-    changing = ("/srv", "/root/.cache", "/tmp", "/var/log", "/var/tmp")
-    prune = [word for path in changing for word in ("-path", path, "-prune", "-o")]
-    found = machine.run("find", "/", "-xdev", *prune, "!", "-type", "d", "-print")
-    found += machine.run("cat", "/etc/passwd", "/etc/group")
-    found += machine.run("systemctl", "list-unit-files", "--no-legend")
-    return set(found.splitlines())

@@ -98,3 +98,20 @@ def test_check_config_reads_them(
     credential(tmp_path / "given" / "cluster-token", "nonsense")
     assert main.main(words) == 2
     assert "not an API token" in capsys.readouterr().err
+
+
+def test_one_start_reports_all_files(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    credential(tmp_path / "token", TOKEN).chmod(0o644)
+    credential(tmp_path / "key", "nonsense")
+    (tmp_path / "provisioning.yaml").write_text(
+        "credentials: {cluster_token_file: token, cluster_ssh_key_file: key,\n"
+        "  cluster_password_file: password}\n"
+        "notify: {phone: {url_file: phone}}\n"
+        "paths: {state_dir: state}\n"
+    )
+    assert main.main(["serve", "--config", str(tmp_path / "provisioning.yaml")]) == 2
+    password, token, key, phone = capsys.readouterr().err.splitlines()
+    assert f"{tmp_path}/password: " in password
+    assert token.endswith(f"run chmod 600 {tmp_path}/token")
+    assert "not an OpenSSH private key" in key
+    assert f"{tmp_path}/phone: " in phone
