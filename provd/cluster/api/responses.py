@@ -20,7 +20,7 @@ MEANINGS = {
     403: "the login has no permission for this",
     501: "this release of Proxmox VE does not support it",
     595: "it cannot reach the node in question",
-    596: "the node in question has a new certificate; the others accept it within a minute",
+    596: "the node in question is too slow, or has a new certificate that the others accept within a minute",
     599: "the node in question does not answer",
 }
 """By status. From 595 on they are pveproxy's own, for a request that it forwarded (pve-http-server)."""
