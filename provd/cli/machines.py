@@ -4,7 +4,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Failed
-from provd.cli.output import output_option, print_json
+from provd.cli.output import age, output_option, print_json, print_table
 
 QUESTIONS = {
     "new": "New machine. It joins the cluster when you confirm it.",
@@ -14,7 +14,7 @@ QUESTIONS = {
 
 @click.group()
 def machine() -> None:
-    """Confirm that machines are yours."""
+    """List discovered machines, and confirm that machines are yours."""
 
 
 def waiting(client: Client) -> list[Json]:
@@ -39,6 +39,22 @@ def list_machines(client: Client, output: str) -> None:
             click.echo(f"  {part}")
     if not found:
         click.echo("No machines are waiting for a decision", err=True)
+
+
+@machine.command()
+@output_option
+@click.pass_obj
+def discovered(client: Client, output: str) -> None:
+    """List machines that have booted from the network, and are not registered.
+
+    To add one: provd host inspect MAC
+    """
+    found = [one for one in client.get("/api/sightings")["sightings"] if not one["ignored"]]
+    if output == "json":
+        print_json(found)
+        return
+    rows = [(one["mac"], one["vendor"], one["label"], age(one["last_seen"])) for one in found]
+    print_table(("mac", "vendor", "serial", "last seen"), rows, none="No machine was discovered yet")
 
 
 @machine.command()

@@ -1,9 +1,11 @@
 """`provd status`."""
 
+from contextlib import suppress
+
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.errors import Blocked
+from provd.cli.errors import Blocked, Failed
 from provd.cli.output import output_option, print_checks, print_fields, print_json, print_table
 from provd.domain.text.wording import duration
 
@@ -25,7 +27,8 @@ def status(client: Client, output: str) -> None:
             {
                 "provd": f"{found['version']} at {client.place}",
                 "running for": duration(found["uptime_seconds"]),
-                "hosts": hosts or "none yet: provd host add",
+                "hosts": hosts or "none yet",
+                "next step": next_step(client),
                 "renewal": described(renewal) if (renewal := found.get("renewal")) else "",
             }
         )
@@ -41,6 +44,16 @@ def status(client: Client, output: str) -> None:
             print_checks(found["problems"])
     if found["result"] == "blocked":
         raise click.exceptions.Exit(Blocked.exit_code)
+
+
+def next_step(client: Client) -> str:
+    """Of a new installation."""
+    with suppress(Failed):  # An older daemon has no such list.
+        found = client.get("/api/first-steps")
+        for step in () if found["complete"] else found["steps"]:
+            if not step["done"]:
+                return f"{step['title']}: {step['command']}"
+    return ""
 
 
 def described(renewal: Json) -> str:

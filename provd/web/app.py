@@ -45,6 +45,7 @@ from provd.web.service import (
     backup,
     command_logins,
     doctor,
+    first_steps,
     notifications,
     readiness,
     security,
@@ -109,6 +110,7 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(access.blueprint(parts.config, parts.fleet, pages, logins))
     app.register_blueprint(backup.blueprint(parts.store))
     app.register_blueprint(cluster.blueprint(parts, pages))
+    app.register_blueprint(first_steps.blueprint(parts))
     app.register_blueprint(connection.blueprint(parts))
     app.register_blueprint(inspection.blueprint(parts, pages))
     app.register_blueprint(renewal.blueprint(parts))

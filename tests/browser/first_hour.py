@@ -8,7 +8,7 @@ from playwright.sync_api import Page, expect
 ROOT_PASSWORD = "a-new-root-password"
 
 
-def connect_cluster(page: Page, address: str, password: str, look: Callable[[str], None]) -> str:
+def connect_cluster(page: Page, address: str, password: str, code: str, look: Callable[[str], None]) -> str:
     """Returns the fingerprint that was shown."""
     page.get_by_role("link", name="Connect your cluster").click()
     page.get_by_label("Address of any member").fill(address)
@@ -19,6 +19,10 @@ def connect_cluster(page: Page, address: str, password: str, look: Callable[[str
     fingerprint = page.locator("#connect-fingerprint").inner_text()
     look("fingerprint")
     dialog.get_by_role("button", name="Connect").click()
+    if code:
+        dialog.get_by_label("Second factor").fill(code)
+        expect(dialog.get_by_label("Password of root@pam")).to_have_value(password)
+        dialog.get_by_role("button", name="Connect").click()
     expect(page.locator("#step-cluster[data-done]")).to_be_visible()
     return fingerprint
 
@@ -29,6 +33,7 @@ def walk(
     address: str,
     password: str,
     boot_new_pc: Callable[[], None],
+    second_factor: str = "",
     look: Callable[[str], None] = lambda _: None,
 ) -> tuple[str, str]:
     """Returns the name of the new node, and the fingerprint that was shown.
@@ -41,7 +46,7 @@ def walk(
     look("first-steps")
     if page.locator("#first-network-form").count():
         guide.get_by_role("button", name="Confirm").click()
-    fingerprint = connect_cluster(page, address, password, look)
+    fingerprint = connect_cluster(page, address, password, second_factor, look)
     expect(page.locator("#hosts [data-word='ready']").first).to_be_visible()
     look("members")
 

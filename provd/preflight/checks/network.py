@@ -95,6 +95,9 @@ def _cards(facts: Facts) -> Sequence[Card] | None:
     """Those of the running member, else those of the last hardware report."""
     if facts.comeback.cards or facts.hardware is None:
         return facts.comeback.cards or None
+    has_names = facts.profile.network or (not isinstance(facts.plan, str) and facts.plan.management_nic)
+    if has_names and not facts.hardware.identity and facts.host.ip is None:
+        return None  # An inspection has only the names of the kernel, like eth0.
     return [Card(name=link.name, mac=link.mac, new_name=link.name) for link in facts.hardware.links]
 
 

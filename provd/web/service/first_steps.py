@@ -33,8 +33,19 @@ STEPS: Mapping[FirstStep, tuple[str, str]] = {
     FirstStep.CLUSTER: ("Connect your cluster, or create one", "provd cluster connect ADDRESS"),
     FirstStep.ROOT_PASSWORD: ("Set the root password of new hosts", "provd settings root-password"),
     FirstStep.IMAGE: ("Download the installer", "provd image download"),
-    FirstStep.MACHINE: ("Boot the new machine from the network", "provd host inspect MAC"),
+    FirstStep.MACHINE: ("Boot the new machine from the network", "provd machine discovered"),
 }
+
+IMPORT = ("Import the members of your cluster", "provd cluster import")
+"""In place of the connection, if the configuration names a cluster."""
+
+CHECKS: Mapping[FirstStep, str] = {
+    FirstStep.NETWORK: "Network",
+    FirstStep.ROOT_PASSWORD: "Root password",
+    FirstStep.IMAGE: "Image",
+    FirstStep.MACHINE: "Machines",
+}
+"""The checks of the readiness that only repeat an open step."""
 
 
 class FirstStepView(TypedDict):
@@ -72,11 +83,12 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
         FirstStep.IMAGE: bool(config.proxmox.installer_url or parts.store.read_cached(images.everything)),
         FirstStep.MACHINE: has_hosts and parts.store.read_cached(_is_in_use),
     }
+    texts = {**STEPS, FirstStep.CLUSTER: IMPORT} if access.exists and not has_hosts else STEPS
     return {
         "complete": all(is_done for step, is_done in done.items() if step is not FirstStep.CLUSTER),
         "steps": [
             {"step": step, "title": title, "command": command, "done": done[step]}
-            for step, (title, command) in STEPS.items()
+            for step, (title, command) in texts.items()
         ],
     }
 
@@ -102,6 +114,7 @@ def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
     return {
         "steps": () if view["complete"] else view["steps"],
         "next": next(iter(waiting), None),
+        "checks": [CHECKS[step] for step in waiting if step in CHECKS],
         "has_cluster": access.exists,
         "joins": access.exists or access.created is not None,
         "network": {} if parts.config.network_confirmed else parts.settings.proposed_network(),

@@ -3,12 +3,15 @@
 import json
 
 import pytest
+from attrs import evolve
 
 from deploy.lab.homelab import CLUSTER_IP
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk
 from deploy.lab.machine.machine import Phase
 from endtoend.command import provd
+from endtoend.world import open_world
+from provd.domain.activity import Event
 
 CONNECTION = "/api/cluster/connection"
 
@@ -86,8 +89,11 @@ async def test_connects_with_a_second_factor_imports_members_and_leaves_nothing(
     [hardware] = (await world.call("GET", f"/api/hosts/{pve2['id']}/hardware"))["hardware"]
     assert [disk["serial"] for disk in hardware["disks"]] == [disk.serial for disk in member.hardware.disks]
     assert hardware["memory_mib"]
-    assert world.rows("SELECT count(*) FROM settings WHERE key = 'install.domain'") == [(1,)]
+    assert world.rows("SELECT value FROM settings WHERE key = 'install.domain'") == [('"lab.example"',)]
     await world.call("POST", f"/api/hosts/{pve2['id']}/inspect", expect=409)
+    report = await world.call("POST", f"/api/hosts/{pve2['id']}/rebuild?dry_run=true")
+    [address] = [check["message"] for check in report["checks"] if check["name"] == "address"]
+    assert f"keeps {member.ip}" in address
 
     # A member that appears later is imported by itself, and one whose host was removed is not.
     await world.call("DELETE", f"/api/hosts/{pve2['id']}?cluster=keep", expect=204)
@@ -169,3 +175,34 @@ async def test_only_the_inspected_machine_and_the_selected_disk_are_erased(uncon
     assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
     assert world.member_states() == {"pve1": True, "new": True}
     await world.call("POST", f"{path}/install", request | {"hostname": "again"}, expect=409)
+
+
+async def test_an_inspected_machine_creates_a_cluster_and_its_twin_is_refused(tmp_path):
+    """The twin has the same MAC address and the same disk. The server type names the management card."""
+    async with open_world(tmp_path / "lab", members=0) as world:
+        await world.start()
+        machine, twin = world.machine(2), world.machine(3)
+        twin.mac = machine.mac
+        twin.hardware = evolve(twin.hardware, nics=machine.hardware.nics, disks=machine.hardware.disks)
+        host = await world.call("POST", "/api/hosts", {"mac": machine.mac, "server_type": "nuc"}, expect=201)
+        inspection = await world.call("POST", f"/api/hosts/{host['id']}/inspect", expect=202)
+        world.power_on(machine)
+        await world.until_over(inspection)
+        await world.power_off(machine)
+
+        [disk] = machine.hardware.disks
+        request = {
+            "inspection": inspection["id"],
+            "hostname": "one",
+            "disks": [disk.serial],
+            "new_cluster": "lab",
+        }
+        operation = await world.call("POST", f"/api/hosts/{host['id']}/install", request, expect=202)
+        world.power_on(twin)
+        await world.reported(operation, Event.HOST_OTHER_MACHINE)
+        await world.power_off(twin)
+        world.power_on(machine)
+        assert (await world.until_over(operation))["outcome"] == "done"
+        assert (twin.wipes(disk.slot), machine.wipes(disk.slot)) == (0, 1)
+        assert (world.cluster.read().name, world.member_states()) == ("lab", {"one": True})
+        assert await world.call("DELETE", CONNECTION) == {"left": []}

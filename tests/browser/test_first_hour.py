@@ -1,0 +1,69 @@
+"""From a provd without a cluster to its first new node, without editing a file."""
+
+import shutil
+
+from playwright.sync_api import expect
+
+from browser.first_hour import walk
+from browser.homelab import open_homelab
+from browser.pages import open_page
+from deploy.lab.homelab import CLUSTER_IP
+from deploy.lab.machine.data_disks import Kind, write_data
+from deploy.lab.machine.hardware import Disk
+from deploy.lab.machine.machine import Phase
+from deploy.lab.new_installation import as_new_installation
+
+
+def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, screenshots, witness):
+    with open_homelab(tmp_path / "lab") as lab:
+        world = lab.world
+        as_new_installation(world.lab)
+        world.database.unlink()
+        shutil.rmtree(world.database.parent / "images")
+        with world.cluster.edit() as state:
+            state.tfa = "totp"
+        witness.announce("status of 422")
+        lab.start()
+        disks = tuple(
+            Disk(name=f"nvme{n}n1", size=1 << 40, serial=f"S6B0NX{n}", model="Lab SSD") for n in (0, 1)
+        )
+        machine = lab.machine(2, disks=disks)
+        write_data(machine, "nvme0n1", Kind.ZFS, "<b>tank</b>")
+        page = visit(lab, motion="reduce")
+
+        def boot_new_pc():
+            lab.do(machine.wait_phase, Phase.OFF)
+            lab.power_on(machine)
+
+        def look(name):
+            if name == "add":
+                typed = page.get_by_label("To erase, type pve2")
+                page.get_by_label("ZFS pool <b>tank</b>").check()
+                expect(typed).to_be_visible()
+                screenshots.look(page, "first hour: a disk with data")
+                page.get_by_label("Blank").check()
+                expect(typed).to_be_hidden()
+            elif name == "fingerprint" or screenshots.all_pages:
+                screenshots.look(page, f"first hour: {name}")
+
+        open_page(page, "/")
+        found = walk(
+            page,
+            address=CLUSTER_IP,
+            password=world.password,
+            second_factor="123456",
+            boot_new_pc=boot_new_pc,
+            look=look,
+        )
+        assert found == ("pve2", world.cluster.fingerprint("pve1"))
+        assert world.member_states() == {"pve1": True, "pve2": True}
+        assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
+
+        open_page(page, "/")
+        expect(page.locator("#first-steps")).to_be_hidden()
+        open_page(page, "/cluster")
+        page.get_by_role("button", name="Disconnect…").click()
+        page.get_by_role("dialog").get_by_role("button", name="Disconnect").click()
+        expect(page.get_by_label("Address of any member")).to_be_visible()
+        assert not world.cluster.read().tokens
+        page.context.close()
