@@ -77,7 +77,7 @@ export function wireReplace(id) {
     if (name === "mac") {
       hasOwnCards = false;
       check({ ...requestOf(form()), disks: [], serial: undefined, server_type: undefined });
-    } else if (name && !["hostname", "restore_guests"].includes(name)) {
+    } else if (name && name !== "hostname") {
       hasOwnCards ||= name.startsWith("card-");
       check();
     }

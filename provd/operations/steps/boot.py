@@ -15,7 +15,9 @@ from provd.store.host_changes import Change
 
 
 def offer_installer(services: Services, change: Change, host: Host, operation: Operation) -> None:
-    message = f"rebuild started by {operation.started_by}: the installer will be offered to {host.mac}"
+    message = (
+        f"{operation.kind} started by {operation.started_by}: the installer will be offered to {host.mac}"
+    )
     change.offer_installer(host.id, services.deadlines.installer_end(host, operation, change.at), message)
 
 

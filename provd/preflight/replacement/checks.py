@@ -140,9 +140,7 @@ def cards(facts: ReplacementFacts) -> Check | None:
         message = f"No card takes the name {listed(missing)}, which the network of {facts.name} uses."
         return blocked("cards", message, mapping, advice)
     if configured and carriers:
-        message = (
-            f"Its server type has management_nic {configured}. The installer must call {carriers[0]} so."
-        )
+        message = f"The card {carriers[0]} must be {configured} in the installer, as the server type says."
         return warning("cards", message, mapping, "Otherwise choose a server type without management_nic.")
     if seen is None and len(facts.cards) > 1:
         return warning("cards", "provd has not seen the cards of this machine.", mapping, "Inspect it first.")

@@ -1,0 +1,53 @@
+"""Replacing a dead member from its page."""
+
+import time
+
+from playwright.sync_api import expect
+
+from browser.homelab import open_homelab
+from browser.pages import open_page
+from deploy.lab.cluster.state import Guest, Storage
+
+BACKUP = "nas:backup/vzdump-qemu-102-2026_01_01-03_00_00.vma.zst"
+
+
+def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screenshots):
+    with open_homelab(tmp_path / "lab", trusted=True) as lab:
+        lab.start()
+        old, new = lab.world.member_machine(2), lab.machine(4)
+        host = lab.do(lab.world.register_member, old)
+        lab.do(lab.world.power_on_member, old)
+        with lab.world.cluster.edit() as state:
+            nas = Storage(storage="nas", content="backup", shared=True, backups={BACKUP: time.time()})
+            state.storages += [nas, Storage(storage="local-lvm", type="lvmthin")]
+            state.guests.append(Guest(vmid=102, node="pve2", name="photos", config={"scsi0": "local-lvm:a"}))
+        lab.call("POST", "/api/cluster")
+        page = visit(lab, motion="reduce")
+        open_page(page, f"/hosts/{host['id']}")
+        page.get_by_role("button", name="Take one now").click()
+        expect(page.locator("#snapshot-changes")).to_contain_text("the first one")
+
+        lab.do(lab.world.power_off, old)
+        lab.boot(new.mac)
+        lab.do(
+            lab.world.when, lambda: lab.world.call("GET", "/api/sightings"), lambda found: found["sightings"]
+        )
+        lab.call("POST", "/api/cluster")
+        open_page(page, f"/hosts/{host['id']}")
+        page.get_by_role("button", name="Replace…").click()
+        dialog = page.get_by_role("dialog")
+        go = dialog.get_by_role("button", name="Erase and replace")
+        dialog.get_by_label("Machine", exact=True).select_option(new.mac)
+        expect(dialog.get_by_label("enp2s0")).to_have_value(new.mac)
+        dialog.get_by_label("Restore 102 from this backup").check()
+        dialog.get_by_label("is off, and stays off").check()
+        expect(dialog.get_by_role("status")).to_contain_text("(quorum)")
+        expect(go).to_be_disabled()
+        screenshots.look(page, "replace")
+        dialog.get_by_label("Lower the expected votes").check()
+        dialog.get_by_label("To erase, type pve2").fill("pve2")
+        go.click()
+        page.wait_for_url("**/ops/1")
+        assert lab.until(host, "pxe_ready")["mac"] == new.mac
+        assert BACKUP in lab.world.rows("SELECT replacement FROM replacements")[0][0]
+        page.context.close()

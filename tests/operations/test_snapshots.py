@@ -1,0 +1,134 @@
+"""When provd takes a regular snapshot, and when it keeps one."""
+
+from datetime import timedelta
+from types import SimpleNamespace
+
+import pytest
+
+from provd.domain.activity import Event
+from provd.domain.cluster.snapshot import Attempt, NodeFacts
+from provd.domain.errors import Conflict, SshFailed
+from provd.domain.lifecycle import State
+from provd.domain.notifications import TOPICS
+from provd.domain.operations import Kind, Outcome
+from provd.operations.snapshots import RegularSnapshots, is_due
+from provd.profile.restore.archive import Entry
+from provd.profile.restore.settings import Settings
+from provd.store import activity, operations
+from provd.store.cluster import snapshots
+from provd.store.database import now
+from web.conftest import parts as parts
+from web.page_lab import end, host_in, html
+
+NOW, HOUR = now(), timedelta(hours=1)
+
+
+@pytest.mark.parametrize(
+    ("attempt", "last_operation", "due"),
+    [
+        (None, None, True),
+        (Attempt(tried_at=NOW - 23 * HOUR), NOW - 24 * HOUR, False),
+        (Attempt(tried_at=NOW - 24 * HOUR), None, True),
+        (Attempt(tried_at=NOW - HOUR), NOW - HOUR / 2, True),
+        (Attempt(tried_at=NOW - HOUR, failures=1), None, True),
+        (Attempt(tried_at=NOW - HOUR / 2, failures=1), None, False),
+        (Attempt(tried_at=NOW + HOUR), None, True),
+    ],
+)
+def test_a_snapshot_is_due_daily_after_an_operation_and_an_hour_after_a_failure(attempt, last_operation, due):
+    assert is_due(attempt, last_operation, NOW) is due
+
+
+class Member:
+    """A ready host whose files the test sets."""
+
+    def __init__(self, parts, host):
+        self.parts, self.host = parts, host
+        self.files, self.error, self.meanwhile, self.online = {"etc/hosts": "one"}, None, None, True
+        self.snapshots = RegularSnapshots(
+            fleet=parts.fleet,
+            access=SimpleNamespace(joins=lambda *_: True, credentials=SimpleNamespace(key="a key")),
+            monitor=SimpleNamespace(last=None, has_online=lambda _: self.online),
+            old_system=parts.old_system,
+        )
+
+    async def read(self):
+        if self.meanwhile is not None:
+            await self.parts.fleet.change(self.meanwhile)
+        if self.error is not None:
+            raise self.error
+        return Settings({path: Entry.of(text) for path, text in self.files.items()}), NodeFacts()
+
+    async def take(self):
+        await self.snapshots.take(self.host.id)
+
+    def history(self):
+        return self.parts.store.read(lambda db: snapshots.history(db, self.host.id))
+
+    def operate(self, change):
+        end(change, operations.open_(change.db, self.host, Kind.PROFILE, "a test", change.at), Outcome.DONE)
+
+
+@pytest.fixture
+async def member(parts, monkeypatch):
+    member = Member(parts, await host_in(parts, State.READY))
+    monkeypatch.setattr(RegularSnapshots, "_read", lambda *_: member.read())
+    return member
+
+
+async def test_only_changes_are_stored_and_the_history_is_bounded(member):
+    await member.take()
+    member.files |= {"root/.bash_history": "ls", "etc/pve/nodes/pve1/lrm_status": "{}"}
+    await member.take()
+    assert len(member.history()) == 1
+    for number in range(snapshots.KEPT + 1):
+        member.files["etc/<b>.conf"] = str(number)
+        await member.take()
+    assert [one.changes for one in member.history()] == [("changed files: /etc/<b>.conf",)] * snapshots.KEPT
+    assert "changed files: /etc/&lt;b&gt;.conf" in await html(member.parts, f"/hosts/{member.host.id}")
+
+
+async def test_an_online_member_is_read_once_and_again_after_an_operation(member):
+    member.online = False
+    await member.snapshots.look()
+    assert member.history() == []
+    member.online = True
+    for text in ("two", "three"):
+        member.files["etc/hosts"] = text
+        await member.snapshots.look()
+    assert len(member.history()) == 1
+    await member.parts.fleet.change(member.operate)
+    await member.snapshots.look()
+    assert len(member.history()) == 2
+
+
+async def test_failures_in_a_row_are_one_notification(member):
+    def notices():
+        lines = member.parts.store.read(lambda db: activity.latest(db, 100))
+        return [line.message for line in lines if line.event == Event.SNAPSHOT_FAILS]
+
+    await member.take()
+    member.error = SshFailed("no route to host")
+    for expected in (0, 0, 1, 1):
+        await member.take()
+        assert len(notices()) == expected
+    assert Event.SNAPSHOT_FAILS in TOPICS
+    assert "no route to host" in notices()[0]
+    assert "no route to host" in await html(member.parts, f"/hosts/{member.host.id}")
+    member.error = None
+    await member.take()
+    assert member.parts.store.read(lambda db: snapshots.last_attempt(db, member.host.id)).failures == 0
+
+
+async def test_a_half_restored_system_never_replaces_a_good_snapshot(member):
+    await member.take()
+    [good] = member.history()
+    member.files = {}
+    member.meanwhile = member.operate
+    with pytest.raises(Conflict, match="meanwhile"):
+        await member.take()
+    member.meanwhile = None
+    await member.parts.store.write(lambda db: snapshots.pin(db, member.host.id, good.id))
+    with pytest.raises(Conflict, match="not completely restored"):
+        await member.take()
+    assert [one.id for one in member.history()] == [good.id]

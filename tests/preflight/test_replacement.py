@@ -1,0 +1,138 @@
+"""Whether a dead member can be replaced, and on which disks its guests were."""
+
+import pytest
+from attrs import evolve
+
+from preflight.test_checks import GOOD, SURVEY, cluster, host
+from provd.cluster.replace.remains import StorageDefinition
+from provd.cluster.status.guest_config import Volume
+from provd.cluster.status.machine import Machine
+from provd.domain.cluster.fates import Place
+from provd.domain.disks.contents import RUNNING_SYSTEM
+from provd.domain.hosts import Mac
+from provd.domain.machines.hardware import Disk
+from provd.domain.machines.identity import Identity
+from provd.domain.machines.power import PowerState
+from provd.preflight.replacement import checks
+from provd.preflight.replacement.facts import Candidate, ReplacementFacts, ReplaceRequest
+from provd.preflight.replacement.guests import Places
+from provd.preflight.replacement.old_machine import SignsOfLife
+from provd.profile.restore import network
+from provd.profile.restore.archive import Entry
+from provd.profile.restore.changes import with_machine
+from provd.profile.restore.settings import Settings
+
+SYSTEM, TANK = Disk(device="/dev/nvme0n1", serial="SYS1234"), Disk(device="/dev/sda", serial="TANK1234")
+ONE, TWO, NEW_ONE, NEW_TWO = (f"02:00:00:00:00:0{digit}" for digit in "abcd")
+LINK = "etc/systemd/network/10-{}.link"
+FILES = {
+    "provd/cards": f"lan {ONE}\nsan {TWO}\n",
+    "provd/mounts": "/ /dev/mapper/pve-root\n/mnt/data /dev/sdb1\n",
+    "etc/network/interfaces": f"iface vmbr0 inet static\n address 10.0.0.3/24\n gateway 10.0.0.1\n"
+    f" bridge-ports lan\n hwaddress {ONE}\niface san.5 inet static\n address 10.5.0.3/24\n",
+    LINK.format("lan"): f"[Match]\nMACAddress={ONE.upper()}\n[Link]\nName=lan\n",
+    LINK.format("san"): "[Match]\nPath=pci-0000:03:00.0\n[Link]\nName=san\n",
+}
+OLD = with_machine(
+    Settings({path: Entry.of(text) for path, text in FILES.items()}),
+    Machine(
+        Identity(disks=(SYSTEM, TANK)),
+        {SYSTEM.device: (RUNNING_SYSTEM, "ZFS pool fast"), TANK.device: ("ZFS pool tank",)},
+    ),
+)
+OTHER = Candidate(mac=Mac(NEW_ONE))
+ON, OFF = (SignsOfLife(power=state, driver="IPMI") for state in (PowerState.ON, PowerState.OFF))
+
+
+def dead(members=None, life=None, candidate=None, **request):
+    return ReplacementFacts(
+        request=ReplaceRequest(**request),
+        host=host(),
+        survey=evolve(SURVEY, cluster=members or cluster(5, 3)),
+        newcomer=GOOD,
+        life=life or SignsOfLife(),
+        snapshot=None,
+        old=OLD,
+        candidate=candidate,
+        old_cards=(),
+        cards={},
+        guests=(),
+    )
+
+
+def no_quorum(count, *offline, **more):
+    return cluster(count, *offline, quorate=False, **more)
+
+
+@pytest.mark.parametrize(
+    ("check", "facts", "expected"),
+    [
+        (checks.old_system, dead(), "final"),
+        (checks.old_system, dead(life=OFF), "ok"),
+        (checks.old_system, dead(life=ON), "final"),
+        (checks.old_system, dead(old_system_is_off=True), "ok"),
+        (checks.old_system, dead(life=ON, old_system_is_off=True), "ok"),
+        (checks.old_system, dead(life=ON, candidate=OTHER, old_system_is_off=True), "blocked"),
+        (checks.old_system, dead(life=evolve(OFF, answers=True), old_system_is_off=True), "final"),
+        (checks.old_system, dead(cluster(5), life=OFF, old_system_is_off=True), "final"),
+        (checks.quorum, dead(), "ok"),
+        (checks.quorum, dead(no_quorum(3, 2, 3), lower_expected_votes=True), "final"),
+        (checks.quorum, dead(evolve(no_quorum(3, 3), nodes=cluster(3, 3).nodes[1:])), "final"),
+        (
+            checks.quorum,
+            dead(evolve(no_quorum(3, 3), nodes=cluster(3, 3).nodes[1:]), lower_expected_votes=True),
+            "warning",
+        ),
+        (
+            checks.quorum,
+            dead(no_quorum(3, 3, qdevice_votes=2, qdevice_online=False), lower_expected_votes=True),
+            "final",
+        ),
+        (checks.new_key, dead(cluster(5, 3, 4)), "blocked"),
+        (checks.disks, dead(), "final"),  # Without the live system, any disk may have the configured name.
+        (checks.disks, dead(disks=("NEW1234",)), "warning"),
+        (checks.disks, dead(disks=("TANK1234",)), "blocked"),
+        (checks.disks, dead(disks=("SYS1234",)), "blocked"),
+        (checks.guests, evolve(dead(), guests="no response"), "unknown"),
+        (checks.snapshot, dead(), "blocked"),
+    ],
+)
+def test_checks(check, facts, expected):
+    found = check(facts)
+    assert ("final" if found.final else found.result) == expected
+
+
+@pytest.mark.parametrize(
+    ("storage", "new_disks", "place"),
+    [
+        ({"type": "nfs", "shared": 1}, (), Place.SHARED),
+        ({"type": "lvmthin", "vgname": "pve"}, None, Place.SYSTEM_DISK),
+        ({"type": "zfspool", "pool": "fast/guests"}, None, Place.SYSTEM_DISK),
+        ({"type": "zfspool", "pool": "tank/guests"}, None, Place.DATA_DISK),
+        ({"type": "zfspool", "pool": "tank"}, (evolve(TANK, device="/dev/sdc"),), Place.DATA_DISK),
+        (
+            {"type": "zfspool", "pool": "tank"},
+            (Disk(device="/dev/sda", serial="NEW1234"),),
+            Place.MISSING_DISK,
+        ),
+        ({"type": "dir", "path": "/var/lib/vz"}, None, Place.SYSTEM_DISK),
+        ({"type": "dir", "path": "/mnt/data/guests"}, None, Place.DATA_DISK),
+        ({"type": "of-a-vendor"}, None, Place.UNKNOWN),
+    ],
+)
+def test_the_place_of_a_storage(storage, new_disks, place):
+    places = Places({"it": StorageDefinition(storage="it", **storage)}, OLD, new_disks)
+    assert places.of(Volume("scsi0", "it:vm-100-disk-0", 0, False)) is place
+
+
+def test_old_names_move_to_the_cards_of_another_machine():
+    assert network.used_cards(OLD) == {"lan", "san"}
+    moved = network.with_cards(OLD, {"lan": NEW_ONE, "san": NEW_TWO})
+    assert network.cards(moved) == {NEW_ONE: "lan", NEW_TWO: "san"}
+    assert f"hwaddress {NEW_ONE}" in moved.read("etc/network/interfaces")
+    own = {path: one for path, one in moved.files.items() if path.endswith(".link")}
+    pinned = {
+        one.text.split()[1]: one.text.split()[-1]
+        for one in network.link_files(network.cards(moved), own).values()
+    }
+    assert pinned == {f"MACAddress={NEW_ONE}": "Name=lan", f"MACAddress={NEW_TWO}": "Name=san"}
