@@ -30,6 +30,7 @@ from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.hardware import Hardware, gpu_node, nuc
 from deploy.lab.machine.machine import Machine
 from deploy.lab.machine.member import Member
+from deploy.lab.machine.packages import KERNEL, TOOLS, offer_updates
 from deploy.lab.machines import MACHINES, LabMachine
 from deploy.lab.operator import Operator
 
@@ -235,8 +236,11 @@ def _secret(file: Path, line: str) -> str:
 
 
 def add_life(cluster: Cluster) -> None:
-    """Guests on pve1 and pve2, one of them with high availability, and storages for them."""
+    """Guests on pve1 and pve2, one of them with high availability, storages for them, and updates."""
     with cluster.edit() as state:
+        for node in state.nodes.values():
+            if node.root:
+                offer_updates(Path(node.root), [*TOOLS, *KERNEL], pace=0.7)
         state.guests += [
             Guest(vmid=100, node="pve1", name="dns"),
             Guest(vmid=101, node="pve1", name="files", type="lxc"),

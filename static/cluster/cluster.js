@@ -5,6 +5,9 @@ import { call, fragment, post } from "../common/api.js";
 import { wireForm } from "../common/forms.js";
 import { merge, refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
+import { wireClusterUpdates } from "./updates.js";
+
+wireClusterUpdates();
 
 let confirmed = () => {};
 

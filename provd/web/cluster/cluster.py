@@ -13,6 +13,7 @@ from provd.store.cluster.departures import LockHolder
 from provd.store.database import Db
 from provd.web.cluster.connection import connection_context
 from provd.web.cluster.renewal import renewal_view
+from provd.web.cluster.updates import pending_views
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.checked_hosts import CheckedHosts, checked_hosts
 from provd.web.hosts.host_views import record_page
@@ -117,6 +118,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             planned=planned_view(parts),
             created=created.name if (created := parts.cluster_access.created) and created.exists else "",
             renewal=renewal_view(parts),
+            pending=pending_views(parts),
             renewable=renewable_views(parts),
             checked=(),
             **connection_context(parts),
