@@ -10,8 +10,6 @@ from datetime import UTC, datetime
 from importlib.resources import files
 from shlex import quote
 
-import trio
-
 from provd.cluster.operation_context import OperationContext
 from provd.cluster.ssh.host import HostSsh
 from provd.cluster.ssh.shell import shell
@@ -20,6 +18,7 @@ from provd.domain.errors import HostKeyMismatch, Invalid, SshFailed
 from provd.domain.hosts import parse_hostname
 from provd.domain.installation.ssh_keys import parse_ssh_public_key
 from provd.domain.text.secrets import Secret
+from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused
 
 RESTART_SECONDS = 2.0
@@ -99,6 +98,7 @@ def restart_command() -> str:
 async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
     """Restart the host if its first boot or its profile needs that, and wait until it is back."""
     reported = False
+    pauses = Pauses(RESTART_SECONDS)
     while True:
         try:
             async with ssh.open() as session:
@@ -111,4 +111,4 @@ async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
         if not reported:
             await context.report(Event.HOST_RESTARTED, "restarting once to apply changes to the kernel")
             reported = True
-        await trio.sleep(RESTART_SECONDS)
+        await pauses.wait()

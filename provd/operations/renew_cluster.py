@@ -40,9 +40,10 @@ from provd.store import hosts, leftovers
 from provd.store.cluster import maintenance, renewals
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
+from provd.system.polling import Pauses
 
 CHECK_SECONDS = 10.0
-"""Pause between two checks of an unsettled cluster."""
+"""The longest pause between two checks of an unsettled cluster."""
 SETTLE_SECONDS = 15 * 60.0
 """How long the cluster may need to settle before the renewal pauses."""
 
@@ -183,6 +184,7 @@ class ClusterRenewer:
     async def serve(self) -> None:
         """Continue the active renewal, until cancelled."""
         settling: float | None = None  # when the cluster has to be settled
+        pauses = Pauses(CHECK_SECONDS)
         while True:
             changed = self.fleet.change_signal.next()
             renewal, seconds, doubt = self.latest, inf, ""
@@ -198,11 +200,11 @@ class ClusterRenewer:
             if not doubt:
                 settling = None
             elif settling is None:
-                settling = trio.current_time() + SETTLE_SECONDS
+                settling, pauses = trio.current_time() + SETTLE_SECONDS, Pauses(CHECK_SECONDS)
             elif trio.current_time() > settling:
                 await self.pause(doubt)
             if doubt:
-                await trio.sleep(CHECK_SECONDS)
+                await pauses.wait()
                 continue
             with trio.move_on_after(seconds):
                 await changed.wait()

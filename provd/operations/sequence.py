@@ -5,11 +5,13 @@ restart of provd exactly one step runs again.
 """
 
 from collections.abc import Sequence
+from contextlib import aclosing
 from functools import partial
 
 import trio
 from attrs import evolve, frozen
 
+from provd.cluster.ssh.kept_login import KeptLogin
 from provd.domain.activity import Event, Level
 from provd.domain.errors import Incomplete, Reason, StoreUnavailable
 from provd.domain.hosts import Host
@@ -58,14 +60,8 @@ class Sequencer:
         fleet, kind = self.services.fleet, KINDS[operation.kind]
         await self._record(operation)
         kind.on_run(self.services.context(operation))
-        while row := next((row for row in self.rows(operation) if row.started and not row.outcome), None):
-            step, context = kind.steps[row.name], self.services.context(operation)
-            try:
-                outcome, detail = Outcome.DONE, await step.do(context) or ""
-            except Incomplete as exc:
-                outcome, detail = Outcome.FAILED, str(exc)
-                await fleet.write_pending()
-            await fleet.change(partial(_finish, context, step, outcome, detail))
+        async with aclosing(KeptLogin()) as login:
+            await self._take_steps(operation, login)
         if not (failed := fleet.store.read(lambda db: steps.not_done(db, operation.id))):
             return None
         cause = f"these steps did not succeed: {', '.join(row.title for row in failed)}"
@@ -113,6 +109,21 @@ class Sequencer:
         decided = operations.get(change.db, operation.id)
         KINDS[operation.kind].on_failure(self.services, change, host, decided)
         unpin_if_restored(change.db, host.id)
+
+    async def _take_steps(self, operation: Operation, login: KeptLogin) -> None:
+        fleet, known = self.services.fleet, KINDS[operation.kind].steps
+        while row := next((row for row in self.rows(operation) if row.started and not row.outcome), None):
+            step, context = known[row.name], self.services.context(operation)
+            if step.keeps_login:
+                context = evolve(context, login=login)
+            else:
+                await login.aclose()
+            try:
+                outcome, detail = Outcome.DONE, await step.do(context) or ""
+            except Incomplete as exc:
+                outcome, detail = Outcome.FAILED, str(exc)
+                await fleet.write_pending()
+            await fleet.change(partial(_finish, context, step, outcome, detail))
 
     def _to_undo(self, operation: Operation) -> Sequence[Step]:
         known, first, last = KINDS[operation.kind].steps, [], []

@@ -13,6 +13,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.profile import ceph
 from provd.profile.scripts import Run, cause
+from provd.system.polling import Pauses
 
 STALL_SECONDS = 1800.0
 """A recovery can take hours, so only the time without progress is limited."""
@@ -103,6 +104,7 @@ async def until_healthy(run: Run, report: Callable[[str], Awaitable[None]]) -> s
     """Returns the health with the warnings that remain. Raises `ProfileFailed`."""
     problem, least = "", None
     with trio.move_on_after(STALL_SECONDS) as patience:
+        pauses = Pauses(POLL_SECONDS)
         while True:
             is_first = not problem
             try:
@@ -118,7 +120,7 @@ async def until_healthy(run: Run, report: Callable[[str], Awaitable[None]]) -> s
                     least, patience.deadline = status.backlog, trio.current_time() + STALL_SECONDS
             if is_first:  # Later ones only have other numbers.
                 await report(f"waiting until Ceph is healthy: {problem}")
-            await trio.sleep(POLL_SECONDS)
+            await pauses.wait()
     raise ProfileFailed(
         f"Ceph is not healthy, and made no progress for {duration(STALL_SECONDS)}: {problem or 'no answer'}"
     )

@@ -6,7 +6,6 @@ SSH key and an API token there, so that no one has to copy an address, a fingerp
 
 from collections.abc import Sequence
 
-import trio
 from attrs import frozen
 
 from provd.cluster.access import ClusterAccess
@@ -22,6 +21,7 @@ from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import Fact, State
 from provd.store import hosts
 from provd.store.host_changes import Change
+from provd.system.polling import Pauses
 from provd.system.ssh import Session
 
 POLL_SECONDS = 1.0
@@ -71,6 +71,7 @@ class ClusterCreation:
 
     async def _verify(self, context: OperationContext, ssh: HostSsh) -> None:
         reported = ""
+        pauses = Pauses(POLL_SECONDS)
         while True:
             try:
                 cluster = await self.admin.cluster(None)
@@ -82,7 +83,7 @@ class ClusterCreation:
             if problem != reported:
                 await context.report(Event.JOIN_UNVERIFIED, f"the cluster is not ready yet: {problem}")
                 reported = problem
-            await trio.sleep(POLL_SECONDS)
+            await pauses.wait()
 
     @property
     def _name(self) -> str:

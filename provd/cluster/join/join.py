@@ -32,6 +32,7 @@ from provd.domain.lifecycle import Fact, State
 from provd.domain.text.untrusted_json import one_line
 from provd.store import activity
 from provd.store.host_changes import Change
+from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Session
 
 POLL_SECONDS = 1.0
@@ -155,6 +156,7 @@ class ClusterJoin:
     async def _verify(self, context: OperationContext, address: IPAddress) -> None:
         """Wait until an existing member sees the host online, with the certificate that the cluster knows."""
         hostname, reported = context.operation.hostname, ""
+        pauses = Pauses(POLL_SECONDS)
         while True:
             try:
                 cluster = await self._admin.cluster(context.password, avoid=hostname)
@@ -166,7 +168,7 @@ class ClusterJoin:
             if problem != reported:
                 await context.report(Event.JOIN_UNVERIFIED, f"join not confirmed yet: {problem}")
                 reported = problem
-            await trio.sleep(POLL_SECONDS)
+            await pauses.wait()
         compare = partial(self._admin.compare_certificate, hostname, address, context.password)
         await wait_for_certificate(hostname, compare, partial(context.report, Event.JOIN_CERTIFICATE))
         await context.report(Event.JOIN_VERIFIED, f"an existing member confirmed {hostname} as a member")
@@ -208,6 +210,7 @@ async def _start(context: OperationContext, session: Session, files: CorosyncFil
 async def _wait_until_joined(context: OperationContext, session: Session) -> None:
     """Report each step of the host. Raises `JoinFailed`."""
     reported = ""
+    pauses = Pauses(POLL_SECONDS)
     while True:
         progress = await session.run(commands.progress_command(context.operation.id))
         step = one_line("".join(progress.stdout.splitlines()[-1:]))
@@ -219,7 +222,7 @@ async def _wait_until_joined(context: OperationContext, session: Session) -> Non
             waits = step == commands.WAITING_FOR_QUORUM
             await context.report(Event.JOIN_WAITS_FOR_QUORUM if waits else Event.JOIN_PROGRESS, step)
             reported = step
-        await trio.sleep(POLL_SECONDS)
+        await pauses.wait()
 
 
 async def wait_for_certificate(
@@ -232,6 +235,7 @@ async def wait_for_certificate(
     began = trio.current_time()
     failure = ClusterFailed("it did not answer")
     with trio.move_on_after(ANSWER_SECONDS) as scope:
+        pauses = Pauses(POLL_SECONDS)
         while True:
             try:
                 await compare()
@@ -243,7 +247,7 @@ async def wait_for_certificate(
                     await report(f"waiting for pveproxy on {hostname} to load its new certificate")
             except ClusterFailed as exc:
                 failure = exc
-            await trio.sleep(POLL_SECONDS)
+            await pauses.wait()
     if isinstance(failure, CertificateChanged):
         raise JoinFailed(
             f"{hostname} joined, but {CERTIFICATE_SECONDS:.0f} s later {failure}: look at `journalctl -u "

@@ -25,6 +25,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.store import leftovers
 from provd.store.cluster import maintenance
+from provd.system.polling import Pauses
 
 POLL_SECONDS = 1.0
 
@@ -169,14 +170,16 @@ class GuestMigration:
     async def _maintenance_ends(self, context: OperationContext) -> bool:
         """HA needs two rounds for that. Until then, it drops requests to migrate to the node."""
         with trio.move_on_after(SETTLE_SECONDS):
+            pauses = Pauses(POLL_SECONDS)
             while True:
                 if not await self._admin.is_in_maintenance(context.node, context.password):
                     return True
-                await trio.sleep(POLL_SECONDS)
+                await pauses.wait()
         return False
 
     async def _read_away(self, context: OperationContext, vmids: Collection[int]) -> Migrations | None:
         """Like `_read`, for guests on other members. The host gets time to activate their storages."""
+        pauses = Pauses(POLL_SECONDS)
         while found := await self._read(context, lambda it: it.vmid in vmids and not _is_home(context, it)):
             needed = {(context.node, storage) for one in found.each for storage in one.needs.storages}
             if needed.isdisjoint(found.inactive):
@@ -184,12 +187,13 @@ class GuestMigration:
             self._storage_deadline = min(self._storage_deadline, trio.current_time() + SETTLE_SECONDS)
             if trio.current_time() >= self._storage_deadline:
                 break
-            await trio.sleep(POLL_SECONDS)
+            await pauses.wait()
         return found
 
     async def _read(self, context: OperationContext, wanted: Callable[[Guest], bool]) -> Migrations | None:
         """Ask the first node that has wanted guests, once none of them is migrating. None: there are none."""
         deadline, reported = trio.current_time() + MIGRATION_SECONDS, None
+        pauses = Pauses(POLL_SECONDS)
         while guests := list(filter(wanted, await self._admin.guests(context.password, avoid=context.node))):
             node = guests[0].node
             try:
@@ -203,7 +207,7 @@ class GuestMigration:
             if busy != reported:
                 reported = busy
                 await context.report(Event.GUEST_MOVES, f"waiting for the migration of {busy} to end")
-            await trio.sleep(POLL_SECONDS)
+            await pauses.wait()
         return None
 
     async def _migrate(self, context: OperationContext, placement: Placement) -> str:
@@ -236,6 +240,7 @@ class GuestMigration:
     async def _moves(self, context: OperationContext, guest: Guest) -> bool:
         """For services of HA, the command only sends a request, which HA can drop."""
         with trio.move_on_after(SETTLE_SECONDS) as patience:
+            pauses = Pauses(POLL_SECONDS)
             while True:
                 everything = await self._admin.guests(context.password, avoid=context.node)
                 if (guest.vmid, guest.node) not in {(one.vmid, one.node) for one in everything}:
@@ -243,7 +248,7 @@ class GuestMigration:
                 for service in await self._admin.services_on(guest.node, context.password):
                     if service.sid.endswith(f":{guest.vmid}") and service.state in ("migrate", "relocate"):
                         patience.deadline = trio.current_time() + SETTLE_SECONDS
-                await trio.sleep(POLL_SECONDS)
+                await pauses.wait()
         return False
 
 

@@ -28,6 +28,7 @@ from provd.domain.operations import Stage
 from provd.domain.text.untrusted_json import one_line
 from provd.store.cluster import departures
 from provd.store.host_changes import Change
+from provd.system.polling import Pauses
 from provd.system.ssh import Session
 
 POLL_SECONDS = 1.0
@@ -59,6 +60,7 @@ class ClusterLeave:
             Event.MAINTENANCE_STARTED, f"{node} is in HA maintenance: HA moves its services away"
         )
         with trio.move_on_after(DRAIN_SECONDS):
+            pauses = Pauses(POLL_SECONDS)
             while True:
                 services = await self._admin.services_on(node, context.password)
                 moving = ", ".join(str(service) for service in services if not service.stays)
@@ -67,7 +69,7 @@ class ClusterLeave:
                 if moving != left:
                     left = moving
                     await context.report(Event.MAINTENANCE_PROGRESS, f"still on {node}: {left}")
-                await trio.sleep(POLL_SECONDS)
+                await pauses.wait()
             stay = ", ".join(map(str, services))
             await context.report(
                 Event.MAINTENANCE_DRAINED,
@@ -197,6 +199,7 @@ class ClusterLeave:
     async def _until_offline(self, context: OperationContext) -> None:
         asked = False
         with trio.move_on_after(POWER_OFF_SECONDS):
+            pauses = Pauses(POLL_SECONDS)
             while True:
                 with suppress(ClusterFailed):
                     cluster = await self._admin.cluster(context.password, avoid=context.node)
@@ -209,7 +212,7 @@ class ClusterLeave:
                         Event.HOST_POWER_OFF_NEEDED,
                         f"power off {context.node}, so that it can be removed from the cluster",
                     )
-                await trio.sleep(POLL_SECONDS)
+                await pauses.wait()
         raise DeadlinePassed(f"{context.node} was not powered off within {POWER_OFF_SECONDS / 60:.0f} min")
 
     async def _left(self, context: OperationContext) -> None:

@@ -18,6 +18,7 @@ from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import ClusterFailed
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import BUILDS
+from provd.system.polling import Pauses
 from provd.system.ssh import Session
 
 POLL_SECONDS = 1.0
@@ -41,6 +42,7 @@ async def remove_node(
     reported: set[tuple[Event, str]] = set()
     failure = ""
     with trio.move_on_after(OFFLINE_SECONDS):
+        pauses = Pauses(POLL_SECONDS)
         while True:
             try:
                 step = await _next_step(context, admin, old_system)
@@ -54,7 +56,7 @@ async def remove_node(
             if step not in reported:
                 reported.add(step)
                 await context.report(*step)
-            await trio.sleep(POLL_SECONDS)
+            await pauses.wait()
     raise ClusterFailed(
         f"{context.node} could not be removed from the cluster within {OFFLINE_SECONDS:.0f} s: "
         + (failure or "the cluster still sees it online; power it off, or stop its corosync")

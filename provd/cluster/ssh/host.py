@@ -6,7 +6,6 @@ from contextlib import AsyncExitStack, asynccontextmanager
 from datetime import datetime
 from typing import TypeVar
 
-import trio
 from attrs import frozen
 
 from provd.cluster.operation_context import OperationContext
@@ -15,6 +14,7 @@ from provd.domain.errors import DeadlinePassed, HostKeyMismatch, SshFailed
 from provd.domain.hosts import IPAddress
 from provd.store.database import now
 from provd.system.keys import KeyPair
+from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed, Session, connect
 
 T = TypeVar("T")
@@ -44,6 +44,7 @@ class HostSsh:
         `DeadlinePassed` if it has expired.
         """
         async with AsyncExitStack() as stack:
+            pauses = Pauses(RECONNECT_SECONDS)
             while True:
                 connection = connect(str(self.address), self.port, self.user, self.key, self.host_keys)
                 try:
@@ -61,11 +62,12 @@ class HostSsh:
                     raise
                 except SshFailed as exc:
                     log.debug("no SSH yet: %s", exc)
-                    await trio.sleep(RECONNECT_SECONDS)
+                    await pauses.wait()
             yield session
 
     async def run(self, context: OperationContext, step: Callable[[Session], Awaitable[T]]) -> T:
         """Run `step` in a session, and again from its beginning whenever the connection is lost."""
+        pauses = Pauses(RECONNECT_SECONDS)
         while True:
             try:
                 async with self.open() as session:
@@ -73,9 +75,13 @@ class HostSsh:
             except (AuthRefused, HostKeyMismatch):
                 raise
             except SshFailed as exc:
-                await context.report(Event.JOIN_CONNECTION_LOST, f"connection lost, reconnecting: {exc}")
-                await trio.sleep(RECONNECT_SECONDS)
+                await report_lost(context, exc)
+                await pauses.wait()
 
     async def run_command(self, context: OperationContext, command: str, stdin: bytes = b"") -> Completed:
         """Run one command, and again whenever the connection is lost."""
         return await self.run(context, lambda session: session.run(command, stdin))
+
+
+async def report_lost(context: OperationContext, error: SshFailed) -> None:
+    await context.report(Event.JOIN_CONNECTION_LOST, f"connection lost, reconnecting: {error}")

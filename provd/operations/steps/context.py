@@ -1,8 +1,8 @@
 """What a step works with."""
 
 from collections.abc import Awaitable, Callable
+from functools import partial
 
-import trio
 from attrs import evolve, field, frozen
 
 from provd.cluster.access import ClusterAccess
@@ -13,7 +13,8 @@ from provd.cluster.join.join import ClusterJoin
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
-from provd.cluster.ssh.host import RECONNECT_SECONDS, HostSsh
+from provd.cluster.ssh.host import RECONNECT_SECONDS, HostSsh, report_lost
+from provd.cluster.ssh.kept_login import KeptLogin
 from provd.cluster.ssh.temporary_key import TemporaryKeys
 from provd.config.provisioning import Config
 from provd.domain.errors import HostKeyMismatch, SshFailed
@@ -32,6 +33,7 @@ from provd.profile.restore.plan import Plan
 from provd.progress.deadlines import HostDeadlines
 from provd.store import leftovers, operations, steps
 from provd.store.host_changes import Fleet
+from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed
 
 INSTALLED = (State.FIRST_BOOT, State.JOINING)
@@ -72,6 +74,8 @@ class Services:
 @frozen(kw_only=True)
 class Context(OperationContext):
     services: Services = field(repr=False)
+    login: KeptLogin | None = field(default=None, repr=False)
+    """None: each command logs in."""
 
     async def with_password(self) -> "Context":
         """Wait until provd can change the cluster: after a restart, an operator may have to help."""
@@ -128,13 +132,18 @@ class Context(OperationContext):
 
         It uses the temporary key while the new system has it, and provd's key for the cluster otherwise.
         """
-        if self.has_temporary_key:
-            return await self.ssh.run_command(self, command, stdin)
+        is_new = self.has_temporary_key
+        log_in = self.ssh.open if is_new else partial(self.services.admin.open_node, self.node)
+        pauses = Pauses(RECONNECT_SECONDS)
         while True:
             try:
-                async with self.services.admin.open_node(self.node) as session:
+                if self.login is not None:
+                    return await self.login.run(log_in, command, stdin)
+                async with log_in() as session:
                     return await session.run(command, stdin)
             except (AuthRefused, HostKeyMismatch):
                 raise
-            except SshFailed:
-                await trio.sleep(RECONNECT_SECONDS)
+            except SshFailed as exc:
+                if is_new:
+                    await report_lost(self, exc)
+                await pauses.wait()

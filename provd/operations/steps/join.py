@@ -168,4 +168,6 @@ JOIN = Step(
     undo=Undo(_undo, HOST_SECONDS + REMOVAL_SECONDS + 2),
     on_cancel=_on_cancel,
 )
-FINISH_JOIN = Step(name="finish_join", title="Clean up after the join", do=_finish, when=CONFIRM.when)
+FINISH_JOIN = Step(
+    name="finish_join", title="Clean up after the join", do=_finish, keeps_login=True, when=CONFIRM.when
+)

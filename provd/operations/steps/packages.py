@@ -160,11 +160,12 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield f"If apt has started on {context.node}, it runs to its end. provd never interrupts it."
 
 
-CHECK_UPDATES = Step(name="check_updates", title="Check the updates", do=_check)
+CHECK_UPDATES = Step(name="check_updates", title="Check the updates", do=_check, keeps_login=True)
 INSTALL_UPDATES = Step(
     name="install_updates",
     title="Install the updates",
     do=_install,
+    keeps_login=True,
     undo=Undo(_undo_install, 15),
     on_cancel=_on_cancel,
 )

@@ -52,7 +52,14 @@ def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: flo
         is_wanted = it.options.restore is not Restore.CLEAN or action is actions.restore_network
         return _has_snapshot(it) and is_wanted
 
-    return Step(name=f"restore_{part}", title=f"Restore its {part}", do=do, when=when, restores=True)
+    return Step(
+        name=f"restore_{part}",
+        title=f"Restore its {part}",
+        do=do,
+        when=when,
+        keeps_login=action in (actions.restore_packages, actions.restore_files),
+        restores=True,
+    )
 
 
 async def _apply_sdn(context: Context) -> str:
@@ -109,5 +116,10 @@ NETWORK = _step("network", actions.restore_network, 600, _IN_ARCHIVE)
 SERVICES = _step("services", actions.restore_services, 600, _IN_ARCHIVE)
 SDN = Step(name="sdn", title="Apply the cluster's SDN", do=_apply_sdn, when=lambda it: it.joins)
 COMPARE = Step(
-    name="compare", title="Compare with the old system", do=_compare, when=_has_snapshot, restores=True
+    keeps_login=True,
+    name="compare",
+    title="Compare with the old system",
+    do=_compare,
+    when=_has_snapshot,
+    restores=True,
 )

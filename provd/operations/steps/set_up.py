@@ -97,7 +97,9 @@ async def _check_restart(context: Context) -> str:
 LOG_IN = Step(name="log_in", title="Log in over SSH", do=_log_in)
 # These are always planned, because the operator can change the profile while the machine is installed.
 NETWORK = Step(name="network", title="Set up the network", do=_network)
-DATA_DISKS = Step(name="data_disks", title="Import its data disks", do=_data_disks, restores=True)
+DATA_DISKS = Step(
+    name="data_disks", title="Import its data disks", do=_data_disks, keeps_login=True, restores=True
+)
 PROFILE = Step(name="profile", title="Apply the profile", do=partial(_profile, State.FIRST_BOOT))
 FINISH_PROFILE = Step(
     name="finish_profile",
