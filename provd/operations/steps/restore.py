@@ -116,10 +116,10 @@ NETWORK = _step("network", actions.restore_network, 600, _IN_ARCHIVE)
 SERVICES = _step("services", actions.restore_services, 600, _IN_ARCHIVE)
 SDN = Step(name="sdn", title="Apply the cluster's SDN", do=_apply_sdn, when=lambda it: it.joins)
 COMPARE = Step(
-    keeps_login=True,
     name="compare",
     title="Compare with the old system",
     do=_compare,
     when=_has_snapshot,
+    keeps_login=True,
     restores=True,
 )

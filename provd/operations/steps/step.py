@@ -52,8 +52,8 @@ class Step:
     on_cancel: Callable[[Context], Iterable[str]] = lambda _: ()
     """The sentences for the cancel dialog: what is undone, and what stays."""
     keeps_login: bool = False
-    """`context.run` uses one SSH login, also that of the step before. Not for a step that restarts the host, or
-    changes its network or its SSH server: only a new login proves that those work."""
+    """`context.run` uses one SSH login, also that of the step before. Not for a step that restarts the host,
+    or changes its network or its SSH server: only a new login proves that those work."""
     erases: bool = False
     """Until it has ended, the operation can still erase disks."""
     restores: bool = False

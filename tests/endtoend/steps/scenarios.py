@@ -215,7 +215,6 @@ class Update(Rebuild):
     def fill_disks(self):
         super().fill_disks()
         self.data = {}
-        (self.machine.root / "var/lib/ceph/osd/ceph-3").mkdir(parents=True)
 
     async def recover(self):
         await self.until_up()
