@@ -21,6 +21,7 @@ from provd.store import activity, inventory_outbox, operations
 from provd.store.cluster import member_machines, snapshots
 from provd.store.database import Db
 from provd.store.machines import hardware, identities
+from provd.web.cluster.updates import member_view
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.boot_once import boot_once_view
 from provd.web.hosts.boot_trail import trail_view
@@ -80,6 +81,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             restore=_preselected_restore(parts, host),
             snapshots=snapshots_view(parts, host),
             leftovers=leftovers_view(parts, host),
+            pending=member_view(parts, host),
             outlook=summary,
             note=summary.why or ("" if is_reason else note),
             late=late,
