@@ -20,7 +20,7 @@ READY_POLL_SECONDS = 0.2
 
 
 async def wait_for_rebuilds(client: httpx.AsyncClient, specs: Sequence[LabMachine]) -> None:
-    """Wait until provd accepts a rebuild of every registered machine that is not busy. Then check for updates."""
+    """Wait until provd accepts a rebuild of each idle registered machine. Then check for updates."""
     wanted = {spec.mac for spec in specs if spec.register}
     while True:
         with suppress(httpx.HTTPError):

@@ -1,5 +1,6 @@
 // The page of one host.
 
+import { wireHostUpdates } from "../cluster/updates.js";
 import { call, fragment, get, post } from "../common/api.js";
 import { attempt, say } from "../common/attempt.js";
 import { wireForm } from "../common/forms.js";
@@ -102,6 +103,7 @@ wireEdit(id);
 wireRemove(id);
 wireReplace(id);
 wireWipe(id);
+wireHostUpdates(id);
 
 // The API replaces all options of a host. Those that a form does not show stay as they are.
 async function saveOptions(fields) {
@@ -163,7 +165,7 @@ byId("answer").addEventListener("toggle", showAnswer);
 follow(({ event, host_id: host }) => host === id && event === "host.configured" && showAnswer());
 
 // Links from elsewhere open the dialog at once.
-const dialogs = { "#rebuild": "open-rebuild", "#remove": "open-remove", "#inspect": "open-inspect", "#edit": "open-edit", "#profile": "open-profile", "#replace": "open-replace", "#wipe": "open-wipe" };
+const dialogs = { "#update": "open-update", "#maintenance": "open-maintenance", "#rebuild": "open-rebuild", "#remove": "open-remove", "#inspect": "open-inspect", "#edit": "open-edit", "#profile": "open-profile", "#replace": "open-replace", "#wipe": "open-wipe" };
 const wanted = byId(dialogs[location.hash]);
 if (wanted) {
   history.replaceState(null, "", location.pathname);

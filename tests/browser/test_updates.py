@@ -1,0 +1,46 @@
+"""Updates and maintenance from the pages of a host and of the cluster."""
+
+from playwright.sync_api import expect
+
+from browser.homelab import open_homelab
+from browser.pages import choose, open_page
+from deploy.lab.cluster.state import Guest
+from deploy.lab.machine.packages import KERNEL, offer_updates
+
+
+def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
+    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+        lab.start()
+        machine = lab.world.member_machine(3)
+        host = lab.do(lab.world.register_member, machine)
+        lab.do(lab.world.power_on_member, machine)
+        with lab.world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve3", type="lxc"))
+        offer_updates(machine.root, [*KERNEL, ("<b>tool", "1", "2")])
+        lab.call("POST", "/api/cluster")
+        page = visit(lab)
+        open_page(page, "/cluster")
+        page.get_by_role("button", name="Check for updates").click()
+        expect(page.locator("#updates")).to_contain_text("<b>tool")
+        screenshots.look(page, "cluster-updates")
+        page.get_by_role("button", name="Update the cluster…").click()
+        expect(page.locator("#update-checks")).to_contain_text("must restart to move")
+        expect(page.locator("#update-go")).to_be_disabled()
+        screenshots.look(page, "cluster-update-blocked")
+        page.get_by_label("Restart if the updates need it").uncheck()
+        page.locator("#update-go").click()
+        expect(page.locator("#updates")).to_contain_text("Up to date")
+        expect(page.locator("main")).to_contain_text("Last update: pve3")
+
+        open_page(page, f"/hosts/{host['id']}")
+        expect(page.locator("#updates")).to_contain_text("Due.")
+        choose(page, "Maintenance…")
+        page.locator("#maintenance-guests").check()
+        page.locator("#maintenance-go").click()
+        expect(page.locator("#outcome")).to_contain_text("done")
+        open_page(page, f"/hosts/{host['id']}")
+        screenshots.look(page, "host-in-maintenance")
+        page.get_by_role("button", name="End maintenance").click()
+        expect(page.locator("#outcome")).to_contain_text("done")
+        assert [guest.node for guest in lab.world.cluster.read().guests] == ["pve3"]
+        page.close()
