@@ -97,7 +97,7 @@ def running_system(parts: Parts, host: Host) -> RunningSystem | None:
     if host.state is not State.READY:
         return None
     image = parts.store.read_cached(images.installed).get(host.id)
-    product = image.product if image is not None else parts.server_types.product_of(host)
+    product = Product(image.product) if image is not None else parts.server_types.product_of(host)
     return RunningSystem(
         address=host.ip,
         port=PORTS.get(product, port),
