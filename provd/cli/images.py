@@ -10,7 +10,7 @@ from typing import TYPE_CHECKING
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.errors import EXIT_INTERRUPTED, Failed
+from provd.cli.errors import EXIT_INTERRUPTED, Failed, WrongUse
 from provd.cli.output import confirm, minute, output_option, print_json, print_table, yes_option
 from provd.domain.installation.products import Product
 from provd.domain.text.wording import duration, size
@@ -93,15 +93,14 @@ def download(
         return
     wanted = {"product": product, "sha256": sha256, "name": name, "default": make_default}
     wanted["url" if "/" in (what or "") else "release"] = what
+    if "url" in wanted and not sha256:
+        raise WrongUse("A URL needs --sha256, because provd verifies every file that it downloads")
     job = client.post("/api/images/downloads", wanted)
     click.echo(f"Downloading {job['subject']}", err=True)
     job = finish_job(client, job["id"], "Downloading")
-    result = job["tool"] or job["image"]
-    if job["image"] and client.get(f"/api/images/{result}")["is_default"]:
-        result += " is the default image"
-    else:
-        result += " is imported"
-    click.echo(f"{result}. Its SHA-256 is correct")
+    is_default = job["image"] and client.get(f"/api/images/{job['image']}")["is_default"]
+    role = " as the default" if is_default else ""
+    click.echo(f"{job['tool'] or job['image']} matches its SHA-256 and is imported{role}")
 
 
 @image.command("import")

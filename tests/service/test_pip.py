@@ -1,12 +1,13 @@
-"""A wheel and a git URL, installed with pip in a home directory, become a service that rebuilds a member."""
+"""A wheel and a git URL, installed with pip in a home directory, become a service that installs a host."""
 
 import shutil
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
-
-import pytest
 
 from deploy.lab.homelab import CLUSTER_IP, CLUSTER_PASSWORD
 from service.container import CHECKOUT, CHECKOUT_INSIDE, LINK, Container, container, needs_containers, run
+from service.first_node import add_first_node, needs_chromium
 from service.neighbours import MEMBERS, MIRROR, neighbours
 
 pytestmark = needs_containers
@@ -14,34 +15,44 @@ pytestmark = needs_containers
 SOURCES = ("pyproject.toml", "README.md", ".gitignore", "provd", "static", "systemd", "deploy/debian")
 
 
-@pytest.mark.parametrize(("release", "source"), [("bookworm", "wheel"), ("trixie", "git")])
-def test_rebuilds_a_member(release: str, source: str, tmp_path: Path) -> None:
+@needs_chromium
+def test_from_a_git_url_to_the_first_new_node_in_a_browser(tmp_path: Path) -> None:
+    with set_up("trixie", "git") as (machine, printed):
+        add_first_node(machine, printed, tmp_path / "lab")
+
+
+def test_from_a_wheel_to_a_rebuilt_member_with_commands(tmp_path: Path) -> None:
+    with set_up("bookworm", "wheel") as (machine, _), neighbours(machine.leader, tmp_path / "lab") as others:
+        (machine.root / "srv/password").write_text(CLUSTER_PASSWORD)
+        password, member = "--password-file /srv/password", MEMBERS[0]
+        for command in (
+            "settings confirm-network --yes",
+            f"settings set proxmox.iso_mirror {MIRROR}",
+            f"settings root-password {password}",
+            f"cluster connect {CLUSTER_IP} --fingerprint {others.cluster.fingerprint('pve1')} {password}",
+            "image download",
+            f"host rebuild {member.hostname} --yes --wait",
+        ):
+            machine.run("provd", *command.split())
+        assert {address for address, count in others.wipes().items() if count} == {member.ip}
+        assert others.cluster.read().nodes[member.hostname].online
+        assert "<title>" in machine.download("http://localhost:8080/sign-in")
+
+
+@contextmanager
+def set_up(release: str, source: str) -> Iterator[tuple[Container, str]]:
+    """A new machine after `provd setup`, and what that printed. In the end, no trace of it is left."""
     with container(release) as machine:
         machine.power_on()
         before = machine.traces()
         machine.connect()
         pip_install(machine, source)
-        assert LINK in machine.run("/root/provd/bin/provd", "setup")
+        printed = machine.run("/root/provd/bin/provd", "setup")
+        assert LINK in printed
         # The service needs neither the environment nor the sources.
         machine.run("sh", "-ec", f"rm -r /root/provd /srv/source; umount {CHECKOUT_INSIDE}")
+        yield machine, printed
         assert LINK in machine.run("provd", "setup")
-        assert "<title>" in machine.download("http://localhost:8080/sign-in")
-
-        with neighbours(machine.leader, tmp_path / "lab") as others:
-            (machine.root / "srv/password").write_text(CLUSTER_PASSWORD)
-            password, member = "--password-file /srv/password", MEMBERS[0]
-            for command in (
-                "settings confirm-network --yes",
-                f"settings set proxmox.iso_mirror {MIRROR}",
-                f"settings root-password {password}",
-                f"cluster connect {CLUSTER_IP} --fingerprint {others.cluster.fingerprint('pve1')} {password}",
-                "image download",
-                f"host rebuild {member.hostname} --yes --wait",
-            ):
-                machine.run("provd", *command.split())
-            assert {address for address, count in others.wipes().items() if count} == {member.ip}
-            assert others.cluster.read().nodes[member.hostname].online
-
         machine.run("provd", "setup", "--purge", "--yes")
         assert machine.traces() == before
 

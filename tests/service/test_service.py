@@ -30,21 +30,17 @@ MAC = "52:54:00:00:00:01"
 
 @pytest.mark.parametrize("release", ["bookworm", "trixie"])
 def test_checkout(release: str, tmp_path: Path) -> None:
-    """One command starts provd.
-
-    Configured anew, it comes back after mistakes, updates and a power failure. It is removed without a trace.
-    """
+    """provd comes back after mistakes, updates and a power failure. Then it is removed without a trace."""
     with container(release) as machine:
         machine.power_on()
         before = machine.traces()
         machine.connect()
         if release == "trixie":
             assert LINK in machine.run(INSTALL)
-            starts_without_answering_dhcp(machine)
         else:
             assert LINK in proxmox_container(machine, tmp_path, "--id", "100")
-            starts_without_answering_dhcp(machine)
-        machine.run("sh", "-ec", "systemctl stop provd; rm -rf /var/lib/provd/* /run/provd/*")
+        starts_without_answering_dhcp(machine)
+        machine.run("systemctl", "stop", "provd")
         configure(machine)
         machine.run("provd", "check-config")
         import_image(machine)
