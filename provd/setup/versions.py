@@ -63,21 +63,22 @@ class Versions:
                     f"the service could not read {path}. Create an environment with Debian's Python "
                     "(/usr/bin/python3 -m venv ~/provd), install provd in it, and run its `provd setup`"
                 )
-        if self._home.resolve().is_relative_to(prefix) or prefix.is_relative_to(self._home.resolve()):
-            raise SetupFailed(
-                f"provd keeps its versions in {HOME}. Create the environment in another directory"
-            )
         number = self.current + 1
         target = self._home / str(number) / "venv"
         delete(target.parent)
         if is_virtual:
-            shutil.copytree(prefix, target, symlinks=True)
+            shutil.copytree(prefix, target, symlinks=True, ignore=self._versions_in)
         else:
             venv.create(target, system_site_packages=True, symlinks=True)
         # Now, because the service cannot write to /opt. Some libraries have files that do not compile.
         succeeds(target / "bin/python", "-I", "-m", "compileall", "-q", target / "lib")
         run("chmod", "-R", "u=rwX,go=rX", target.parent)
         return number
+
+    def _versions_in(self, directory: str, names: list[str]) -> list[str]:
+        """For an environment that was created in /opt/provd itself."""
+        is_home = Path(directory) == self._home.resolve()
+        return [name for name in names if is_home and (name.isdecimal() or name == "current")]
 
     def complete(self, number: int, *, generate: bool) -> None:
         """Add the unit of this process to its version, and with `generate` manual page and completion."""
@@ -100,9 +101,10 @@ class Versions:
         self._machine.systemctl("daemon-reload")
 
     def keep_only(self, *numbers: int) -> None:
-        """This also deletes version 0.1, which had no number."""
+        """This also deletes version 0.1, which had no number, but never the environment of this process."""
+        is_shared = self.running is None and Path(sys.prefix).resolve().is_relative_to(self._home.resolve())
         for path in self._home.iterdir():
-            if path.name not in ("current", *map(str, numbers)):
+            if path.name not in ("current", *map(str, numbers)) and (path.name.isdecimal() or not is_shared):
                 delete(path)
 
     def remove(self) -> None:

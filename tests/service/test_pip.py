@@ -1,4 +1,4 @@
-"""A wheel and a git URL, installed with pip in a home directory, become a service that installs a host."""
+"""A wheel and a git URL, installed with pip, become a service that installs a host."""
 
 import shutil
 from collections.abc import Iterator
@@ -17,12 +17,16 @@ SOURCES = ("pyproject.toml", "README.md", ".gitignore", "provd", "static", "syst
 
 @needs_chromium
 def test_from_a_git_url_to_the_first_new_node_in_a_browser(tmp_path: Path) -> None:
-    with set_up("trixie", "git") as (machine, printed):
+    with set_up("trixie", "git", "/root/provd") as (machine, printed):
+        machine.run("rm", "-r", "/root/provd")  # The service has a copy.
         add_first_node(machine, printed, tmp_path / "lab")
 
 
 def test_from_a_wheel_to_a_rebuilt_member_with_commands(tmp_path: Path) -> None:
-    with set_up("bookworm", "wheel") as (machine, _), neighbours(machine.leader, tmp_path / "lab") as others:
+    with (
+        set_up("bookworm", "wheel", "/opt/provd") as (machine, _),
+        neighbours(machine.leader, tmp_path / "lab") as others,
+    ):
         (machine.root / "srv/password").write_text(CLUSTER_PASSWORD)
         password, member = "--password-file /srv/password", MEMBERS[0]
         for command in (
@@ -40,36 +44,35 @@ def test_from_a_wheel_to_a_rebuilt_member_with_commands(tmp_path: Path) -> None:
 
 
 @contextmanager
-def set_up(release: str, source: str) -> Iterator[tuple[Container, str]]:
+def set_up(release: str, source: str, venv: str) -> Iterator[tuple[Container, str]]:
     """A new machine after `provd setup`, and what that printed. In the end, no trace of it is left."""
     with container(release) as machine:
         machine.power_on()
         before = machine.traces()
         machine.connect()
-        pip_install(machine, source)
-        printed = machine.run("/root/provd/bin/provd", "setup")
+        pip_install(machine, source, venv)
+        printed = machine.run(f"{venv}/bin/provd", "setup")
         assert LINK in printed
-        # The service needs neither the environment nor the sources.
-        machine.run("sh", "-ec", f"rm -r /root/provd /srv/source; umount {CHECKOUT_INSIDE}")
+        assert machine.run(f"{venv}/bin/provd", "--version") == machine.run("provd", "--version")
+        machine.run("sh", "-ec", f"rm -r /srv/source; umount {CHECKOUT_INSIDE}")
         yield machine, printed
         assert LINK in machine.run("provd", "setup")
         machine.run("provd", "setup", "--purge", "--yes")
         assert machine.traces() == before
 
 
-def pip_install(machine: Container, source: str) -> None:
-    """Into /root/provd, which the service cannot read."""
+def pip_install(machine: Container, source: str, venv: str) -> None:
     copy = machine.root / "srv/source"
     (copy / "deploy").mkdir(parents=True)
     for name in SOURCES:
         (shutil.copytree if (CHECKOUT / name).is_dir() else shutil.copy)(CHECKOUT / name, copy / name)
-    machine.run("python3", "-m", "venv", "/root/provd")
+    machine.run("python3", "-m", "venv", venv)
     if source == "git":
         commit = "git -c user.name=test -c user.email=test@localhost commit --quiet --message sources"
         run("sh", "-ec", f"cd {copy}; git init --quiet; git add .; {commit}", GIT_CONFIG_GLOBAL="/dev/null")
         wanted = "git+file:///srv/source"
     else:
-        machine.run("/root/provd/bin/pip", "wheel", "--no-deps", "--wheel-dir=/srv/wheel", "/srv/source")
+        machine.run(f"{venv}/bin/pip", "wheel", "--no-deps", "--wheel-dir=/srv/wheel", "/srv/source")
         [wanted] = (f"/srv/wheel/{wheel.name}" for wheel in (machine.root / "srv/wheel").iterdir())
     # `provd setup` compiles its copy.
-    machine.run("/root/provd/bin/pip", "install", "--no-compile", wanted)
+    machine.run(f"{venv}/bin/pip", "install", "--no-compile", wanted)
