@@ -25,6 +25,10 @@ server: {{public_url: "http://192.0.2.1:8080"}}
 pxe: {{interface: eth0, subnet: 192.0.2.0/24}}
 credentials: {{root_password_hash: "$6$salt${"x" * 86}"}}
 """
+SERVER_TYPES = """
+server_types:
+  compute: {display_name: Compute, boot_disk: /dev/sda, hostname_prefix: pve}
+"""
 MAC = "52:54:00:00:00:01"
 
 
@@ -106,7 +110,7 @@ def starts_without_answering_dhcp(machine: Container) -> None:
 def configure(machine: Container) -> None:
     """With files, as in release 0.4."""
     configuration(machine).write_text(CONFIG)
-    machine.run("cp", f"{CHECKOUT_INSIDE}/deploy/examples/server-types.yaml", "/etc/provd")
+    configuration(machine).with_name("server-types.yaml").write_text(SERVER_TYPES)
 
 
 def import_image(machine: Container) -> None:
