@@ -10,7 +10,7 @@ from pathlib import Path
 
 import trio
 
-from deploy.lab import homelab
+from deploy.lab import dead_member, homelab
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.machines import ALL_MEMBERS, BARE, UNKNOWN
 from deploy.lab.new_installation import as_new_installation
@@ -34,6 +34,8 @@ def main() -> int:
     run.add_argument("--poll-seconds", type=float, default=1.0, help="seconds between two requests to provd")
     ready = commands.add_parser("ready", help="wait until provd accepts rebuilds of the lab's machines")
     ready.add_argument("directory", type=Path)
+    for command in (prepare, run, ready):
+        command.add_argument("--dead", action="store_true", help=f"the disk of {dead_member.NAME} dies")
     arguments = parser.parse_args()
     try:
         if arguments.command == "prepare":
@@ -52,24 +54,29 @@ def main() -> int:
                 homelab.add_life(Cluster.open(made.cluster_dir))
             if arguments.connect:
                 as_new_installation(made)
+            if arguments.dead:
+                dead_member.add_guests(Cluster.open(made.cluster_dir))
             print(f"created the lab; configuration for provd: {made.configuration}")
         elif arguments.command == "ready":
-            trio.run(_ready, homelab.Lab.open(arguments.directory))
+            trio.run(_ready, homelab.Lab.open(arguments.directory), arguments.dead)
         else:
-            trio.run(_run, homelab.Lab.open(arguments.directory), arguments.pace, arguments.poll_seconds)
+            made = homelab.Lab.open(arguments.directory)
+            trio.run(_run, made, arguments.pace, arguments.poll_seconds, arguments.dead)
     except (FileExistsError, FileNotFoundError) as error:
         print(error, file=sys.stderr)
         return 2
     return 0
 
 
-async def _ready(made: homelab.Lab) -> None:
+async def _ready(made: homelab.Lab, dead: bool) -> None:
     """Wait with a timeout: a reused lab may have a host that cannot be rebuilt."""
     async with made.client(os.environ.get("PROVD_API_TOKEN")) as client:
         with trio.move_on_after(READY_SECONDS):
             await wait_for_rebuilds(client, made.specs)
             if any(spec.register and spec.hostname for spec in made.specs):
                 (await client.post("/api/cluster/import", json={})).raise_for_status()
+            if dead:
+                await dead_member.wait_until_dead(client)
             return
     print(
         f"some hosts cannot be rebuilt after {READY_SECONDS:.0f} s, see their pages",
@@ -77,13 +84,17 @@ async def _ready(made: homelab.Lab) -> None:
     )
 
 
-async def _run(made: homelab.Lab, pace: float, poll_seconds: float) -> None:
+async def _run(made: homelab.Lab, pace: float, poll_seconds: float, dead: bool) -> None:
     """Run until SIGINT or SIGTERM, then stop all machines and their processes."""
     with trio.open_signal_receiver(signal.SIGINT, signal.SIGTERM) as signals:
-        async with trio.open_nursery() as nursery:
-            token = os.environ.get("PROVD_API_TOKEN")
+        token = os.environ.get("PROVD_API_TOKEN")
+        async with made.client(token) as client, trio.open_nursery() as nursery:
             run = partial(homelab.run, made, token=token, pace=pace, poll_seconds=poll_seconds, say=_say)
-            await nursery.start(run)
+            machines = await nursery.start(run)
+            if dead:
+                nursery.start_soon(
+                    dead_member.let_die, client, Cluster.open(made.cluster_dir), machines, _say
+                )
             _say(f"the lab is running; waiting for provd at {made.public_url}")
             async for number in signals:
                 nursery.cancel_scope.cancel(reason=signal.Signals(number).name)

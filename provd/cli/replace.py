@@ -77,6 +77,7 @@ def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple
 @click.pass_obj
 def replace(
     client: Client,
+    /,
     host: str,
     force: bool,
     dry_run: bool,

@@ -19,7 +19,11 @@ def snapshots(client: Client, host: str, take: bool, output: str) -> None:
         print_json(found)
         return
     rows = [
-        (one["id"], minute(one["taken_at"]), "; ".join(one["changes"]) or "before a rebuild")
+        (
+            one["id"],
+            minute(one["taken_at"]),
+            "; ".join(one["changes"]) or f"for operation {one['operation_id']}",
+        )
         for one in found["snapshots"]
     ]
     print_table(("id", "taken", "changes"), rows, none="There is no snapshot yet.")

@@ -4,6 +4,7 @@ Corosync reads /etc/corosync/authkey when one member tells all to reload, and th
 with another file drops out then. So the files are exchanged only after each member has received the new one.
 """
 
+import re
 import secrets
 from base64 import b64encode
 from collections.abc import Mapping, Sequence
@@ -100,6 +101,13 @@ async def _on_all(sessions: Mapping[str, Session], script: str) -> str:
             for name in sessions:
                 nursery.start_soon(run, name)
     return "; ".join(problems.values())
+
+
+async def uses_key(admin: ClusterAdmin, *, avoid: str) -> bool:
+    """Whether corosync authenticates its messages (corosync.conf(5)). Raises `ClusterFailed`."""
+    conf = (await admin.run(shell('cat "${PROVD_ROOT:-}/etc/corosync/corosync.conf"'), avoid=avoid)).stdout
+    totem = dict(re.findall(r"(?m)^\s*(secauth|crypto_hash): *(\S+)", conf))
+    return totem["crypto_hash"] != "none" if "crypto_hash" in totem else totem.get("secauth") == "on"
 
 
 async def catch_up(admin: ClusterAdmin, name: str) -> None:

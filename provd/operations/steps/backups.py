@@ -24,9 +24,7 @@ Volumes = Mapping[str, frozenset[str]]
 
 async def _restore(context: Context) -> str:
     past = context.fleet.store.read(lambda db: replacements.of_host(db, context.host_id))
-    wanted = (
-        next((one.restores for one in past if one.restores), ()) if context.owes(RESTORE_GUESTS.name) else ()
-    )
+    wanted = past[0].restores if past else ()
     problems = []
     try:
         for one in wanted:

@@ -7,7 +7,7 @@ import trio
 from attrs import evolve
 
 from provd.cluster.replace import commands
-from provd.cluster.replace.corosync_key import catch_up, renew_key
+from provd.cluster.replace.corosync_key import catch_up, renew_key, uses_key
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.replacement import NewMachine, Replacement
 from provd.domain.errors import CannotInstall, ClusterFailed, Conflict
@@ -21,7 +21,7 @@ from provd.operations.steps.step import Step
 from provd.preflight.replacement.collect import find_candidate
 from provd.preflight.replacement.old_machine import votes_to_lower
 from provd.store import hosts, leftovers, operations
-from provd.store.cluster import departures, members, replacements, snapshots
+from provd.store.cluster import departures, members, replacements, safeguards, snapshots
 from provd.store.host_changes import Change
 from provd.store.machines import identities
 
@@ -31,15 +31,15 @@ COMMAND_SECONDS = 300.0
 
 
 def replacement_of(context: Context) -> Replacement:
-    """That of the running replacement."""
+    """The last one of the host."""
     return context.fleet.store.read(lambda db: replacements.of_host(db, context.host_id))[0]
 
 
 async def _confirm_dead(context: Context) -> None:
     """One transaction takes the membership lock, changes the machine and offers the installer."""
     if context.host.state in SETTLED:
-        lock = context.services.membership_lock
-        await lock.acquire(context.operation, partial(_obstacle, context), partial(_take_over, context))
+        begin = partial(_take_over, context, replacement_of(context))
+        await context.services.membership_lock.acquire(context.operation, partial(_obstacle, context), begin)
 
 
 async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
@@ -57,12 +57,12 @@ async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
     return None
 
 
-def _take_over(context: Context, change: Change) -> None:
-    db, replacement = change.db, replacement_of(context)
+def _take_over(context: Context, replacement: Replacement, change: Change) -> None:
+    db = change.db
     departures.set_stage(db, context.operation.id, Stage.RELEASED)
+    hosts.set_server_type(db, context.host_id, replacement.server_type)
     if replacement.machine is not None:
         _change_machine(context, change, replacement.machine)
-    hosts.set_server_type(db, context.host_id, replacement.server_type)
     if replacement.disks:
         hosts.set_options(
             db, context.host_id, evolve(hosts.get(db, context.host_id).options, disks=replacement.disks)
@@ -71,11 +71,12 @@ def _take_over(context: Context, change: Change) -> None:
     leftovers.put(
         db, context.host_id, REVOKE_KEYS.name, "The SSH key of its old system still opens all members."
     )
-    if context.safeguards.ceph:
+    if safeguards.of(db, context.operation.id).ceph:
         leftovers.put(db, context.host_id, START_CEPH.name, "Its Ceph services are not running.")
         leftovers.put(
             db, context.host_id, FORGET_CEPH.name, "Ceph still lists the services of its old system."
         )
+    leftovers.resolve(db, context.host_id, RESTORE_GUESTS)  # Only the last request counts.
     if replacement.restores:
         asked = ", ".join(str(one.vmid) for one in replacement.restores)
         leftovers.put(db, context.host_id, RESTORE_GUESTS, f"These guests are to be restored: {asked}.")
@@ -99,7 +100,7 @@ def _change_machine(context: Context, change: Change, machine: NewMachine) -> No
     mapping = "".join(f", {one.name} is {one.mac}" for one in machine.cards)
     message = f"{host.hostname} now boots from {machine.mac} instead of {host.mac}{mapping}"
     change.note(context.activity(Event.HOST_CONFIGURED, message))
-    server_type = context.services.profiles.server_types.current.get(replacement_of(context).server_type)
+    server_type = context.services.profiles.server_types.of(host)
     drivers = host.options.power or (server_type.power if server_type is not None else ())
     if not all(isinstance(one, WakeOnLan) for one in drivers):
         hosts.set_options(db, host.id, evolve(host.options, power=(WakeOnLan(),)))
@@ -123,6 +124,11 @@ async def _renew_key(context: Context) -> str:
     await renew_key(admin, online)
     if not context.must_leave:
         await context.services.membership_lock.release(context.operation)
+    if not await uses_key(admin, avoid=context.node):
+        message = (
+            "corosync.conf turns authentication off, so no key keeps the old system out: set secauth: on"
+        )
+        raise context.incomplete(Event.CLUSTER_KEY_MISSED, message)
     message = f"{', '.join(online)} got a new corosync key: the old system of {context.node} stays out"
     await context.report(Event.CLUSTER_KEY_RENEWED, message)
     return ", ".join(online)
@@ -143,11 +149,9 @@ async def _revoke_keys(context: Context) -> str:
     past = context.fleet.store.read(lambda db: replacements.of_host(db, context.host_id))
     keys, sharing = {one.root_key for one in past} - {""}, []
     for node in (one for one in cluster.nodes if one.online):
-        with trio.fail_after(COMMAND_SECONDS):
-            async with admin.open_node(node.name) as session:
-                if (own := (await session.run(commands.root_key_command())).stdout.strip()) in keys:
-                    keys.remove(own)
-                    sharing.append(node.name)
+        if (own := await _root_key(context, node.name)) in keys:
+            keys.remove(own)
+            sharing.append(node.name)
     entry = cluster.node(context.node)
     is_back = entry is not None and entry.online  # Then the name belongs to the new system.
     await admin.run(
@@ -157,6 +161,13 @@ async def _revoke_keys(context: Context) -> str:
         message = f"{', '.join(sharing)} has the same /root/.ssh/id_rsa as the old system: give it a new one"
         raise context.incomplete(Event.CLUSTER_FILES_REMAIN, message)
     return "its root SSH key and its TLS key"
+
+
+async def _root_key(context: Context, member: str) -> str:
+    with trio.move_on_after(COMMAND_SECONDS):
+        async with context.services.admin.open_node(member) as session:
+            return (await session.run(commands.root_key_command())).stdout.strip()
+    raise ClusterFailed(f"{member} does not answer over SSH")
 
 
 async def _forget_ceph(context: Context) -> str:

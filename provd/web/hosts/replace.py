@@ -76,6 +76,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
     used = network.used_cards(facts.old) if facts.old is not None else frozenset()
     seen = facts.candidate.inspected if facts.candidate is not None else None
     disks = facts.new_disks or ()
+    is_alive = facts.life.answers or (facts.member is not None and facts.member.online)
     plan = parts.sequencer.plan(Kind.REPLACE, facts.newcomer.host, options_of(report, facts))
     return {
         "hostname": facts.name,
@@ -111,7 +112,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
             }
             for one in (() if isinstance(facts.guests, str) else facts.guests)
         ],
-        "needs_word": facts.life.power is not PowerState.OFF,
+        "needs_word": not is_alive and facts.life.power is not PowerState.OFF,
         "needs_lower_votes": facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name)),
         "untested": [Untested(one.name) for one in report.checks if one.needs_consent],
         "steps": [row.title for row in plan],

@@ -5,7 +5,7 @@ from contextlib import asynccontextmanager
 import pytest
 
 from fake_root import FakeRoot
-from provd.cluster.replace.corosync_key import renew_key
+from provd.cluster.replace.corosync_key import renew_key, uses_key
 from provd.domain.errors import ClusterFailed, SshFailed
 
 KEY, OLD = "etc/corosync/authkey", "the old key"
@@ -24,6 +24,9 @@ class Members:
         if name in self.unreachable:
             raise SshFailed("no route to host")
         yield self.roots[name]
+
+    async def run(self, command, *, avoid):
+        return await self.roots["pve1"].run(command)
 
     def files(self):
         """The content of each file in /etc/corosync, without repetitions."""
@@ -71,3 +74,12 @@ async def test_another_attempt_repairs_an_interrupted_exchange(members):
     await renew_key(members, list(members.roots))
     [(name, key, _)] = members.files()
     assert (name, len(key)) == ("authkey", 256)
+
+
+@pytest.mark.parametrize(
+    ("totem", "expected"),
+    [("secauth: on", True), ("crypto_hash: sha256", True), ("secauth: off", False), ("#secauth: on", False)],
+)
+async def test_a_key_counts_only_if_corosync_authenticates(members, totem, expected):
+    members.roots["pve1"].put("etc/corosync/corosync.conf", f"totem {{\n  {totem}\n}}\n")
+    assert await uses_key(members, avoid="pve3") is expected
