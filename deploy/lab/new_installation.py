@@ -3,6 +3,7 @@
 import yaml
 
 from deploy.lab.homelab import Lab
+from deploy.lab.machine.firmware import DISK
 
 
 def as_new_installation(lab: Lab) -> None:
@@ -14,3 +15,6 @@ def as_new_installation(lab: Lab) -> None:
     lab.configuration.write_text(yaml.safe_dump(document, sort_keys=False))
     (lab.directory / "server-types.yaml").unlink()
     lab.iso.unlink(missing_ok=True)
+    for spec in lab.specs:
+        if spec.hostname is not None:  # Members that were installed by hand boot from their disks.
+            lab.machine(spec, pace=0, say=None).boot_order.put_first(DISK)

@@ -11,6 +11,7 @@ ROOT_PASSWORD = "a-new-root-password"
 def connect_cluster(page: Page, address: str, password: str, code: str, look: Callable[[str], None]) -> str:
     """Returns the fingerprint that was shown."""
     page.get_by_role("link", name="Connect your cluster").click()
+    page.wait_for_url(re.compile(r"/cluster"))
     page.get_by_label("Address of any member").fill(address)
     look("connect")
     page.get_by_role("button", name="Continue").click()
@@ -43,11 +44,13 @@ def walk(
     """
     guide = page.locator("#first-steps")
     expect(guide).to_be_visible()
+    page.wait_for_load_state()
     look("first-steps")
     if page.locator("#first-network-form").count():
         guide.get_by_role("button", name="Confirm").click()
     fingerprint = connect_cluster(page, address, password, second_factor, look)
     expect(page.locator("#hosts [data-word='ready']").first).to_be_visible()
+    page.wait_for_load_state()
     look("members")
 
     guide.get_by_label("Root password of new hosts").fill(ROOT_PASSWORD)

@@ -27,6 +27,6 @@ async def test_reports_disks_and_lease_and_restarts_when_it_is_to_be_installed(t
 
         # It has too little memory for the real installer.
         request = {"inspection": inspection["id"], "hostname": "new", "disks": ["PROVD-DISK"], "force": "new"}
-        operation = await rack.call("POST", f"{path}/install", request | {"address": found["address"]})
-        assert (await rack.until_over(operation))["outcome"] == "done"
+        await rack.call("POST", f"{path}/install", request | {"address": found["address"]})
+        await rack.until(host, "pxe_booted")
         assert nvme.read_bytes().startswith(DATA)

@@ -21,6 +21,9 @@ def pveum(machine: Machine, words: list[str]) -> int:
             case ["user", "delete", user]:
                 if not remove_user(state, user):
                     return _die(f"delete user failed: no such user ('{user}')")
+            case ["user", "token", "remove", user, name]:
+                if state.tokens.pop(f"{user}!{name}", None) is None:
+                    return _die(f"no such token '{name}' for user '{user}'")
             case ["user", "add", user, "--comment", _]:
                 if user in state.users:
                     return _die(f"create user failed: user '{user}' already exists")

@@ -15,6 +15,8 @@ from deploy.lab.cluster.request import Request
 from deploy.lab.cluster.tickets import ApiError
 
 PORT = 5900
+HANGS_UP_ONCE = "run/terminal-hangs-up"
+"""With this file in a member's root, its next terminal ends at the login, as it can on a busy node."""
 
 
 def termproxy(request: Request) -> Any:
@@ -53,6 +55,9 @@ class Terminal:
             self._typed += await self._receive()
         self._typed = self._typed.partition(b"\n")[2]
         await self._send(b"OK")
+        if (hangs_up := root / HANGS_UP_ONCE).exists():
+            hangs_up.unlink()
+            return
         ours, theirs = pty.openpty()
         path = f"{root}/usr/local/bin:{os.environ['PATH']}"
         environment = {"PROVD_ROOT": str(root), "PATH": path, "TERM": "xterm-256color", "PS1": "root# "}

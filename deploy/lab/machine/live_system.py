@@ -117,7 +117,7 @@ class LiveSystem:
                 for number, nic in enumerate(self.hardware.nics)
             ],
             "network_entries": self.network_entries,
-            "memory_mib": self.hardware.memory >> 20,
+            "memory_mib": (self.hardware.memory * 63 // 64) >> 20,
             "disks": [
                 {
                     "device": disk.device,

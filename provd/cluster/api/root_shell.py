@@ -5,6 +5,7 @@ termproxy 1.1 defines the messages: `0:LENGTH:DATA` is typed into the terminal.
 """
 
 import re
+from contextlib import suppress
 from urllib.parse import urlencode
 
 import trio
@@ -19,6 +20,8 @@ from provd.system.websocket import WebSocket, open_websocket
 SECONDS = 15.0
 AGAIN_SECONDS = 3.0
 """What is typed before the shell has started can get lost."""
+ATTEMPTS = 6
+"""login(1) hangs up its terminal for a moment. On a busy member, termproxy can take that for the end."""
 
 _END = re.compile(r"provd-exit-([0-9]+)")
 _CONTROLS = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|\r")
@@ -27,6 +30,17 @@ _CONTROLS = re.compile(r"\x1b\[[0-9;?]*[A-Za-z]|\r")
 
 async def run_as_root(member: Member, command: str) -> Completed:
     """Run `command`, perhaps several times. Returns its last line. Raises `ClusterFailed`."""
+    for _ in range(ATTEMPTS - 1):
+        with suppress(HTTPError):
+            return await _run_once(member, command)
+    try:
+        return await _run_once(member, command)
+    except HTTPError as exc:
+        raise ClusterFailed(f"the shell of {member.name} failed: {describe_failure(exc)}") from exc
+
+
+async def _run_once(member: Member, command: str) -> Completed:
+    """Raises `HTTPError` if the terminal is closed early, and `ClusterFailed`."""
     path = f"/nodes/{member.node_name}"
     asked = f"{member.name}{path}/termproxy"
     match read_response(await member.send("POST", f"{path}/termproxy"), asked):
@@ -42,8 +56,6 @@ async def run_as_root(member: Member, command: str) -> Completed:
                 return await _type(terminal, f"{command}; echo provd-exit-$?\n".encode())
     except trio.TooSlowError as exc:
         raise ClusterFailed(f"the shell of {member.name} did not respond within {SECONDS:.0f} s") from exc
-    except HTTPError as exc:
-        raise ClusterFailed(f"the shell of {member.name} failed: {describe_failure(exc)}") from exc
 
 
 async def _type(terminal: WebSocket, line: bytes) -> Completed:

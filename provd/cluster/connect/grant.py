@@ -52,7 +52,7 @@ class Grant:
         host_keys = commands.parse_host_keys(done.stdout)
         if done.exit_status != 0 or not host_keys:
             said = one_line(done.stdout) or "no output"
-            raise ClusterFailed(f"provd could not add its SSH key on {self.root.node_name}: {said}")
+            raise ClusterFailed(f"the SSH key could not be added on {self.root.node_name}: {said}")
         try:
             token = await self._add_token(host_keys)
         except (SshFailed, trio.TooSlowError) as exc:
@@ -96,6 +96,7 @@ class Grant:
     async def _remove_user(self) -> bool:
         """Whether it is gone. The status of the deletion does not tell, because it may never have existed."""
         try:
+            await self.root.send("DELETE", f"/access/users/{self.user}/token/{commands.TOKEN_ID}")
             await self.root.send("DELETE", f"/access/users/{self.user}")
             users = await self.root.get("/access/users")
         except ClusterFailed:

@@ -47,15 +47,15 @@ def respond(challenge: Ticket, second_factor: Secret | None) -> Secret:
     kinds = _offered(challenge.ticket)
     if not kinds:
         raise Invalid(
-            "root@pam has only a second factor that works in the browser, or its codes are locked. Add TOTP "
-            "or recovery keys under Datacenter > Permissions > Two Factor, and try again"
+            "the user root@pam has only a second factor that works in the browser, or its codes are locked. "
+            "Add TOTP or recovery keys under Datacenter > Permissions > Two Factor, and try again"
         )
     code = "".join(second_factor.reveal().split()).lower() if second_factor else ""
     for kind in kinds:
         if re.fullmatch(KINDS[kind][1], code):
             return Secret(f"{kind}:{code}")
     wanted = " or ".join(KINDS[kind][0] for kind in kinds)
-    reason = f"root@pam has a second factor. Enter {wanted}"
+    reason = f"the user root@pam has a second factor. Enter {wanted}"
     raise Invalid(reason, FIELD, [((FIELD,), reason)])
 
 

@@ -8,6 +8,7 @@ from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
 from provd.system.keys import KeyPair
 
+TOKEN_ID = "reads"  # noqa: S105  # a name
 KEYS = "/etc/pve/priv/authorized_keys"
 
 # The last line of the file may lack its line break.
@@ -19,12 +20,12 @@ grep -qsF -- "$key" "$keys" || echo "$key" >>"$keys" || exit
 """Lets `$key` log in as root on all members."""
 
 # The value of a token cannot be read a second time, so the user is created again, which deletes the token.
-ADD_TOKEN = """\
+ADD_TOKEN = f"""\
 pveum user delete "$user" >/dev/null 2>&1
 pveum user add "$user" --comment "provd, reads the state of the cluster" >&2 \\
     && pveum acl modify / --users "$user" --roles PVEAuditor >&2 \\
-    && pveum user token add "$user" reads --privsep 0 --output-format json
-"""  # noqa: S105  # a script
+    && pveum user token add "$user" {TOKEN_ID} --privsep 0 --output-format json
+"""  # a script
 """Creates `$user` with an API token that only reads, and prints the token."""
 
 # In /etc/pve, only renaming is atomic.
@@ -65,5 +66,5 @@ def parse_token(output: str) -> ApiToken | None:
 
 
 def remove_user_command(user: str) -> str:
-    """Also removes its token and its permissions."""
-    return shell('pveum user delete "$1"', user)
+    """Also removes its permissions. The token goes first, or its secret would stay in priv/token.cfg."""
+    return shell(f'pveum user token remove "$1" {TOKEN_ID} 2>/dev/null; pveum user delete "$1"', user)

@@ -30,7 +30,7 @@ from provd.store.host_changes import Change, Fleet
 from provd.system.http_client import open_client
 from provd.system.keys import KeyPair
 
-UNDO_SECONDS = 30.0
+UNDO_SECONDS = 45.0
 WRITE_SECONDS = 10.0
 REVOKE_SECONDS = 45.0
 """For each member."""
@@ -102,7 +102,7 @@ class ClusterConnector:
                         await grant.undo()
                     cause = str(failure or "the request was interrupted")
                     left = grant.leftovers or ["Nothing of provd is left in the cluster"]
-                    failure = ClusterFailed(f"provd is not connected: {cause}", evidence=left)
+                    failure = ClusterFailed(f"the cluster is not connected: {cause}", evidence=left)
                     with trio.move_on_after(WRITE_SECONDS, shield=True):
                         await self._note(Event.CLUSTER_NOT_CONNECTED, str(failure), Level.WARNING)
             if failure is not None:
@@ -145,7 +145,7 @@ class ClusterConnector:
             left = [user_remains(revocation.user), key_remains(known.key)] if failures else []
             if failures and not force:
                 raise ClusterFailed(
-                    f"provd could not remove its access from the cluster: {'; '.join(failures)}",
+                    f"token and key could not be removed: {'; '.join(failures)}",
                     advice=["Try again when the cluster has quorum, or disconnect anyway"],
                 )
 

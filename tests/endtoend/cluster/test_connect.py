@@ -5,6 +5,7 @@ import json
 import pytest
 from attrs import evolve
 
+from deploy.lab.cluster.web_shell import HANGS_UP_ONCE
 from deploy.lab.homelab import CLUSTER_IP
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk
@@ -123,6 +124,7 @@ async def test_a_failed_connection_is_undone_and_an_unreachable_cluster_keeps_pr
     assert access_in(world) == before
 
     pveum.write_text(working)
+    (world.members["pve1"].root / HANGS_UP_ONCE).touch()
     await connect(world)
     [user] = world.cluster.read().users
     await world.member_down("pve1")

@@ -296,6 +296,23 @@ class Wipe(Decommission):
         await self.post("wipe", {"hostname": NAME})
 
 
+class Inspection(Wipe):
+    async def start(self):
+        await self.world.power_off(self.machine)
+        await self.post("inspect")
+
+    async def assist(self):
+        waits = self.world.rows("SELECT 1 FROM steps WHERE started_at IS NOT NULL AND outcome IS NULL")
+        if waits and self.machine.phase is Phase.OFF:
+            self.world.power_on(self.machine)
+
+    async def recover(self):
+        if self.world.rows("SELECT outcome FROM operations ORDER BY id DESC LIMIT 1") != [("done",)]:
+            await self.start()
+            await self.wait()
+        assert len((await self.world.call("GET", f"{HOST}/inspection"))["disks"]) == len(DISKS)
+
+
 SCENARIOS = {
     Kind.REBUILD: Rebuild,
     Kind.REJOIN: Rejoin,
@@ -304,6 +321,7 @@ SCENARIOS = {
     Kind.PROFILE: Profile,
     Kind.DECOMMISSION: Decommission,
     Kind.WIPE: Wipe,
+    Kind.INSPECTION: Inspection,
     Kind.UPDATE: Update,
     Kind.MAINTENANCE: Maintenance,
     Kind.RETURN: Return,
