@@ -15,7 +15,7 @@ from provd.cli.output import confirm, yes_option
 def backup(client: Client, file: Path) -> None:
     """Save the database to a file, also while provd runs.
 
-    The copy does not contain the configuration, the sealing key or the installer images.
+    The copy has the stored settings, but not the YAML files, the sealing key or the installer images.
     """
     new = file.with_name(f"{file.name}.new")
     try:
@@ -34,7 +34,7 @@ def backup(client: Client, file: Path) -> None:
     finally:
         new.unlink(missing_ok=True)
     click.echo(
-        f"Saved the database to {file}. The configuration, the sealing key and the images are not in it",
+        f"Saved the database to {file}. The YAML files, the sealing key and the images are not in it",
         err=True,
     )
 

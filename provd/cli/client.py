@@ -29,6 +29,7 @@ STREAM_SECONDS = 30.0
 INVALID = (400, 422)
 """Responses to wrong arguments."""
 DEFAULT_CONFIG = Path("/etc/provd/provisioning.yaml")
+DEFAULT_STATE = Path("/var/lib/provd")
 
 
 def login_file() -> Path:
@@ -82,7 +83,9 @@ class Client:
         if self._server:
             return Path(self._server)
         if self.config_file in (None, DEFAULT_CONFIG) and not os.environ.get("RUNTIME_DIRECTORY"):
-            return SERVICE
+            # Without systemd, `provd serve` has its socket in the state directory.
+            by_hand = socket_path(Path(os.environ.get("STATE_DIRECTORY") or DEFAULT_STATE), {})
+            return by_hand if os.access(by_hand, os.F_OK) and not os.access(SERVICE, os.F_OK) else SERVICE
         from provd.settings.layers import load_file
 
         return socket_path(load_file(self.config_file, os.environ).paths.state_dir, os.environ)

@@ -19,7 +19,7 @@ import trio
 
 from provd.cli.credential_files import check_credential_files
 from provd.cluster.credentials.files import credentials_dir
-from provd.config.provisioning import Config, describe, read_credential
+from provd.config.provisioning import Config, describe
 from provd.daemon import sole_daemon
 from provd.doctor.checks import examine
 from provd.doctor.doctor import router_snippets
@@ -30,10 +30,9 @@ from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
 from provd.images.import_progress import Progress
 from provd.images.library import ImageLibrary
-from provd.notifications.notifier import read_targets
 from provd.settings import review
 from provd.settings.keys import ROOT_HASH
-from provd.settings.layers import load_settings, open_server_types
+from provd.settings.layers import load_file, load_settings
 from provd.settings.sealing import MASK
 from provd.store import settings
 from provd.store.auth import User
@@ -43,8 +42,9 @@ from provd.store.database import Store, open_store
 from provd.store.host_changes import Fleet
 from provd.store.restore import KEPT, restore
 from provd.web.http import auth
-from provd.web.http.tls import fingerprint_to_compare, https_context
+from provd.web.http.tls import fingerprint_to_compare
 from provd.web.images import image_view
+from provd.web.service.running import read_files
 from provd.wiring import database_path
 
 LARGEST_BACKUP = 16 << 30
@@ -92,16 +92,12 @@ def open_state(config: Config) -> Iterator[Store]:
 def check_config(file: Path | None) -> tuple[str, list[Check]]:
     """The active settings, and what they lack. Raises `ConfigError` with all mistakes."""
     config = load_settings(file, os.environ)
-    credentials, has_file = credentials_dir(os.environ), config.source.exists()
+    has_file = config.source.exists()
     with as_owner(config.paths.state_dir):
         if has_file and not os.access(config.source, os.R_OK, effective_ids=True):
             raise ConfigError(f"provd's user cannot read {config.source}")
         check_credential_files(config, os.environ)
-        read_credential(config.credentials.infrastructure_token_file, "infrastructure-token", credentials)
-        read_targets(config, credentials)
-        if config.https.certificate_file is not None:
-            https_context(config)
-        types = open_server_types(config)
+        types = read_files(config, os.environ)
     origin = f"{types.path}: " if types.from_file == types.current and types.current else ""
     names = f"{origin}{len(types.current)} server types: {', '.join(sorted(types.current))}"
     # The sealing key can be a credential of the service, so the stored hash is not opened.
@@ -181,7 +177,7 @@ def check_before_copy(source: BufferedReader, header: bytes) -> None:
 
 def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[str]]:
     """Returns where the replaced database is, if there was one, and the paused operations."""
-    config = load_settings(file, os.environ)
+    config = load_file(file, os.environ)
     state_dir = config.paths.state_dir
     with ExitStack() as stack:
         # Opened as root, because provd's user may not be able to read them.

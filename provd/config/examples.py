@@ -25,7 +25,8 @@ def without_examples(values: Mapping[str, object]) -> tuple[dict[str, object], l
 
     The example's addresses are common in real networks. They count only beside its hash or fingerprint.
     """
-    kept, ignored = deepcopy(dict(values)), []
+    kept = deepcopy(dict(values))
+    ignored: list[str] = []
 
     def section(name: str) -> dict[str, Any]:
         found = kept.get(name)

@@ -8,12 +8,12 @@ from typing import Any
 
 import click
 
-from provd.cli.client import DEFAULT_CONFIG, Client
+from provd.cli.client import DEFAULT_CONFIG, DEFAULT_STATE, Client
 from provd.cli.errors import Blocked
 
 Callback = Callable[..., None]
 
-DEFAULT_DATABASE = "/var/lib/provd/provd.db"
+DEFAULT_DATABASE = DEFAULT_STATE / "provd.db"
 """An installation without a configuration has only this."""
 
 

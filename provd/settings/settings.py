@@ -202,10 +202,12 @@ class Settings:
         for host in hosts.everyone(db):
             old, new = self._server_types.of(host), types.get(host.server_type)
             if old is not None and new is None:
-                raise Conflict(f"{host.hostname} has the server type {host.server_type}. Change that first")
+                raise Conflict(
+                    f"the server type {host.server_type} is in use. Give {host.hostname} another one first"
+                )
             before, after = plan_or_reason(self._config, old, host), plan_or_reason(config, new, host)
             if isinstance(after, str) and not isinstance(before, str):
-                raise Conflict(f"{host.hostname} could not be installed with these settings: {after}")
+                raise Conflict(f"with these settings, {host.hostname} could not be installed: {after}")
             if (
                 isinstance(before, InstallPlan)
                 and isinstance(after, InstallPlan)
