@@ -104,7 +104,7 @@ def renewal(client: Client, action: str, host: str | None, output: str) -> None:
     """Show the renewal or update of the cluster, or change it.
 
     \b
-    pause   start with no further host
+    pause   start no further rebuild or update
     resume  continue, and repeat what failed
     end     leave out all hosts that wait
     """

@@ -4,6 +4,7 @@
 """
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
+from contextlib import suppress
 from math import inf
 from typing import Annotated, Protocol
 
@@ -27,7 +28,7 @@ from provd.domain.cluster.renewal import (
     unsettled,
 )
 from provd.domain.cluster.untested import Untested
-from provd.domain.errors import ClusterFailed, Conflict, Invalid, ProvdError, StoreUnavailable
+from provd.domain.errors import ClusterFailed, Conflict, Invalid, NotFound, ProvdError, StoreUnavailable
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind, Operation
@@ -41,6 +42,7 @@ from provd.store.cluster import maintenance, renewals
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
 from provd.system.polling import Pauses
+from provd.updates.pending import AT_ONCE
 
 CHECK_SECONDS = 10.0
 """The longest pause between two checks of an unsettled cluster."""
@@ -104,7 +106,21 @@ class ClusterRenewer:
                 "credentials.cluster_ssh_key_file or credentials.cluster_password_file"
             )
         check = self.starters[kind].check_member
-        return [await check(host.id, request) for host in await self._in_order(request, kind)]
+        chosen = await self._in_order(request, kind)
+        if kind is not Kind.UPDATE:
+            return [await check(host.id, request) for host in chosen]
+        found: dict[HostId, tuple[PreflightReport, Facts]] = {}
+        limit = trio.CapacityLimiter(AT_ONCE)
+
+        async def ask(host: Host) -> None:
+            async with limit:
+                with suppress(NotFound):  # It was removed meanwhile.
+                    found[host.id] = await check(host.id, request)
+
+        async with trio.open_nursery() as nursery:  # Each one downloads its package lists.
+            for host in chosen:
+                nursery.start_soon(ask, host)
+        return [found[host.id] for host in chosen if host.id in found]
 
     async def start(self, request: Request, by: str, kind: Kind = Kind.REBUILD) -> None:
         """Nothing starts if a host is blocked. Raises `BlockedByChecks`, and like `check`."""

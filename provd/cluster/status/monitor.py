@@ -119,11 +119,11 @@ class ClusterMonitor:
                 await self._members_changed()
 
     async def _members_changed(self) -> None:
-        """Wait until an operation has changed the members of the cluster."""
-        before = self._fleet.store.read_cached(departures.changing)
+        """Wait until an operation has changed the members of the cluster, or their guests."""
+        before = self._fleet.store.read_cached(departures.affected)
         while True:
             changed = self._fleet.change_signal.next()
-            changing = self._fleet.store.read_cached(departures.changing)
+            changing = self._fleet.store.read_cached(departures.affected)
             if before - changing:
                 return
             before = changing

@@ -69,6 +69,16 @@ def changing(db: Db, *, except_for: OperationId | None = None) -> frozenset[str]
     return frozenset(row["node"] for row in rows)
 
 
+def affected(db: Db) -> frozenset[str]:
+    """Like `changing`, and the members that running operations update, empty or fill."""
+    rows = db.execute(
+        """SELECT node FROM departures JOIN operations ON id = operation_id
+            WHERE outcome IS NULL AND stage = ?""",
+        (Stage.ASKED,),
+    )
+    return frozenset(row["node"] for row in rows) | changing(db)
+
+
 @frozen(kw_only=True)
 class LockHolder:
     """The operation that may change the cluster's members now."""
