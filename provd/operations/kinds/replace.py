@@ -23,7 +23,10 @@ def _start(
     db, member, replacement = change.db, options.member, options.replacement
     assert member is not None
     assert replacement is not None
-    prepare_installation(services, change, host, operation, options)
+    future = evolve(host, server_type=replacement.server_type)
+    if replacement.machine is not None:
+        future = evolve(future, mac=replacement.machine.mac, memory_mib=None)
+    prepare_installation(services, change, future, operation, options)
     replacements.put(db, operation.id, replacement)
     departures.put(db, operation.id, Departure.of(member, options))
     safeguards.put(db, operation.id, options.safeguards)
