@@ -7,6 +7,7 @@ from playwright.sync_api import Locator, Page, expect
 from browser.conftest import Visit
 from browser.homelab import Homelab
 from browser.pages import never_loaded_again, open_page, tile, word
+from provd.domain.lifecycle import State
 
 STRANGER = "02:00:00:00:01:77"
 
@@ -23,9 +24,12 @@ def check(page: Page, name: str) -> Locator:
 
 def test_the_url_has_all_filters(lab: Homelab, page: Page, visit: Visit) -> None:
     """Another browser with the same URL shows the same."""
-    for number in range(1, 4):
-        lab.register(lab.machine(number))
+    machines = [lab.machine(number) for number in range(1, 4)]
+    for machine in machines:
+        lab.register(machine)
     operation = lab.rebuild({"id": 2})
+    lab.power_on(machines[1])
+    lab.hold_at(machines[1], {"id": 2}, State.INSTALLING)
     lab.call("POST", f"/api/operations/{operation['id']}/cancel")
     open_page(page, "/")
     shows(page, "nuc2", "nuc1", "nuc3")

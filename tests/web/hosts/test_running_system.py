@@ -9,6 +9,8 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Reason
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
+from provd.domain.steps import StepRow
+from provd.store import hosts, images, operations, steps
 from provd.store.cluster import renewals
 from provd.store.database import now
 from provd.web.words import prose
@@ -90,3 +92,20 @@ async def test_a_renewal_shows_on_the_first_page_and_in_the_status(parts):
         body = {"server_type": "mirror"}
         response = await app_of(parts).test_client().post(f"/api/hosts/{host.id}/edit", json=body)
         assert response.status_code == status
+
+
+async def test_a_host_outside_the_cluster_shows_what_provd_installed(parts):
+    host = await host_in(parts, State.READY)
+
+    def install(db):
+        facts = {"sha256": "0" * 64, "size": 1, "mode_offset": 0, "prepared_sha256": "0" * 64}
+        image = images.add(db, images.NewImage(name="pbs", product="pbs", release="4.1-1", **facts), now())
+        [rebuild] = operations.latest(db, 1, host_id=host.id)
+        operations.set_image(db, rebuild.id, image.id)
+        steps.put(db, rebuild.id, [StepRow(name="install", title="Install", phase="", outcome=Outcome.DONE)])
+        hosts.set_address(db, host.id, ip_address("192.0.2.8"), "")
+
+    await parts.store.write(install)
+    page = Page(await html(parts, "/"))
+    assert "Proxmox Backup Server 4.1-1" in page.text
+    assert "https://192.0.2.8:8007/" in page.all("href")
