@@ -110,7 +110,7 @@ def _failed(facts: Facts) -> Outlook:
 def _ready(facts: Facts) -> Outlook:
     built, ended = facts.built_by, facts.ended
     if built is None:
-        return Outlook(text="Ready.")
+        return Outlook(text="")
     took = duration((built.finished_at - built.started_at).total_seconds()) if built.finished_at else ""
     return Outlook(
         text=f"completed in {took}",
