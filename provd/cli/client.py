@@ -15,6 +15,7 @@ import click
 
 from provd.cli.errors import Blocked, Failed, NotAccepted, Unreachable, WrongUse
 from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import capitalized
 from provd.system.local_socket import SERVICE, socket_path
 from provd.system.small_files import LARGEST_CERTIFICATES, read_file
 
@@ -227,7 +228,7 @@ def problem_of(response: "Response") -> click.ClickException:
         is_text = response.headers.get("Content-Type", "").startswith("text/plain")
         document = {"detail": one_line(response.text.rpartition("\n\n")[2], 300) if is_text else ""}
     detail = document.get("detail") or document.get("title") or f"provd answered {response.status_code}"
-    detail = detail[:1].upper() + detail[1:]
+    detail = capitalized(detail)
     if "checks" in document:
         return Blocked(detail, document["checks"])
     if response.status_code == 401:

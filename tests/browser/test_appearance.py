@@ -84,6 +84,8 @@ PAGES: Mapping[str, tuple[str, Callable[[Page], object]]] = {
     "host, installing": ("/hosts/4", lambda page: None),
     "host, registered": ("/hosts/6", lambda page: None),
     "host, rebuild": ("/hosts/1", checked),
+    "host, menu": ("/hosts/1", lambda page: page.locator("#more summary").click()),
+    "host, edit": ("/hosts/1", chosen("Edit…")),
     "host, boot options": ("/hosts/1", chosen("Boot options…")),
     "host, power": ("/hosts/1", chosen("Power…")),
     "host, remove": ("/hosts/1", chosen("Remove…")),
