@@ -75,6 +75,6 @@ def walk(
     look("add")
     form.get_by_role("button", name="Install").click()
     expect(page.locator("#outcome [data-word='done']")).to_be_visible()
-    expect(page.get_by_role("link", name=f"Open {name} in Proxmox")).to_be_visible()
+    expect(page.get_by_role("link", name="Open in Proxmox")).to_be_visible()
     look("done")
     return name, fingerprint

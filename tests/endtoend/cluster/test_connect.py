@@ -142,7 +142,7 @@ async def test_only_the_inspected_machine_and_the_selected_disk_are_erased(uncon
     world, config = unconnected, unconnected.lab.configuration
     await connect(world)
     disks = tuple(Disk(name=f"nvme{n}n1", size=1 << 40, serial=f"S6B0NX{n}", model="Lab SSD") for n in (0, 1))
-    machine = world.machine(disks=disks)
+    machine = world.machine(2, disks=disks)
     write_data(machine, "nvme0n1", Kind.ZFS, "tank")
     await world.call("POST", f"/api/sightings/{machine.mac}/inspect", expect=404)
     assert (await world.request_script(machine.mac)).status_code == 404
