@@ -15,7 +15,7 @@ def default_server_type(server_types: ServerTypes) -> str | None:
 def choose_server_type(server_types: ServerTypes, wanted: str | None) -> str:
     """Raises `Invalid`."""
     key = wanted or default_server_type(server_types)
-    if key not in server_types.current:
+    if key is None or key not in server_types.current:
         known = ", ".join(sorted(server_types.current)) or "none"
         raise Invalid(f"choose one of these server types: {known}", "server_type")
     return key
