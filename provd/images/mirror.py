@@ -24,7 +24,7 @@ PRODUCTS = {
     "proxmox-mail-gateway": Product.PMG,
     "proxmox-datacenter-manager": Product.PDM,
 }
-LINE = re.compile(r"([0-9A-Fa-f]{64}) [ *]([a-z-]+)_([0-9]{1,3}\.[0-9]{1,3}-[0-9]{1,3})\.iso")
+LINE = re.compile(r"([0-9A-Fa-f]{64})\s+\*?(?:\./)?([a-z-]+)_([0-9]{1,3}\.[0-9]{1,3}-[0-9]{1,3})\.iso")
 """Test releases and ISOs for ARM have a suffix, and do not match."""
 OLDEST_INSTALLER = (8, 4)
 

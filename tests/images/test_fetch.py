@@ -25,7 +25,7 @@ from timeouts import TIMEOUT
 FILE = "proxmox-ve_9.2-1.iso"
 ISO = iso_mirror.files()[FILE]
 SHA256 = sha256(ISO).hexdigest()
-NAMES = """proxmox-ve_7.4-1 proxmox-ve_8.3-1 proxmox-ve_8.4-1 proxmox-ve_9.10-1 proxmox-ve_9.2-1
+NAMES = """proxmox-ve_7.4-1 proxmox-ve_8.3-1 ./proxmox-ve_8.4-1 proxmox-ve_9.10-1 proxmox-ve_9.2-1
     proxmox-ve_9.2-2 proxmox-ve_9.11-1-arm64 proxmox-ve_10.0-BETA-1 proxmox-backup-server_2.4-1
     proxmox-backup-server_4.1-1 ../proxmox-ve_9.12-1 other_9.13-1"""
 PUBLISHED = parse_sums("".join(f"{'A' * 64} *{name}.iso\r\n" for name in NAMES.split()), "http://127.0.0.1")
