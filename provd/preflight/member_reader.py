@@ -12,6 +12,7 @@ from provd.cluster.status.risks import Risks, parse_risks, risks_command
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed
 from provd.domain.text.secrets import Secret
 from provd.profile import ceph
+from provd.profile.ceph_health import read_status
 from provd.profile.scripts import Run
 
 READ_SECONDS = 15.0
@@ -31,7 +32,7 @@ class MemberReader:
                     found = parse_risks(await session.run(risks_command(node)))
                     if found.ceph_services:
                         found = evolve(found, ceph_objection="Ceph did not answer in time")
-                        found = evolve(found, ceph_objection=await _ask_ceph(session.run))
+                        found = await _ask_ceph(session.run, found)
             except (ClusterFailed, SshFailed) as exc:
                 return str(exc)
         return found
@@ -50,9 +51,10 @@ class MemberReader:
         return f"no response within {READ_SECONDS:.0f} s"
 
 
-async def _ask_ceph(run: Run) -> str:
+async def _ask_ceph(run: Run, found: Risks) -> Risks:
     try:
         await ceph.check_safe(run)
+        status = await read_status(run)
     except ProfileFailed as exc:
-        return str(exc)
-    return ""
+        return evolve(found, ceph_objection=str(exc))
+    return evolve(found, ceph_objection="", ceph_problems=tuple(status.problems))

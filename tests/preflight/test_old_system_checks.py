@@ -90,6 +90,7 @@ def with_ceph(**changes):
         ("ceph", evolve(READ, contents={**CONTENTS, "/dev/nvme0n1": [CEPH]}), "final"),
         ("ceph", with_ceph(), "final"),
         ("ceph redundancy", with_ceph(ceph_objection="EBUSY"), Result.BLOCKED),
+        ("ceph redundancy", with_ceph(ceph_problems=("1 osds down",)), Result.WARNING),
         ("ceph packages", with_ceph(), Result.OK),
         ("ceph packages", with_ceph(ceph_release="reef"), "final"),
         ("ceph packages", evolve(with_ceph(ceph_release="reef"), image="8.4-1"), Result.OK),

@@ -236,13 +236,15 @@ def judge_qdevice(cluster: Cluster) -> Iterator[Check]:
         yield warning(
             "QDevice", "The QDevice is not connected.", votes, "Start corosync-qnetd on its server."
         )
-    else:
+    elif cluster.expected_votes % 2 == 0:
         yield warning(
             "QDevice",
-            "The cluster has a QDevice. Members can be rebuilt, but their number must not change.",
+            "The QDevice makes the number of votes even, so the cluster depends on it and gains nothing.",
             votes,
-            "Before you add or remove one, run `pvecm qdevice remove`.",
+            "Unless a member is being rebuilt, run `pvecm qdevice remove`.",
         )
+    else:
+        yield ok("QDevice", "The QDevice is connected.", votes)
 
 
 # --- changes ----------------------------------------------------------------------------------------

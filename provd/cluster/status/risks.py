@@ -78,6 +78,8 @@ class Risks:
     """It gets Ceph only from the repository that needs a subscription."""
     ceph_objection: str = ""
     """Why Ceph cannot do without the member now."""
+    ceph_problems: tuple[str, ...] = ()
+    """Why Ceph is not healthy."""
 
 
 def risks_command(node: str) -> str:

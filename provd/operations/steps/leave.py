@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from attrs import evolve
 
-from provd.domain.activity import Event
-from provd.domain.errors import InventoryFailed
+from provd.domain.activity import Event, Level
+from provd.domain.errors import ClusterFailed, InventoryFailed
 from provd.domain.lifecycle import State
 from provd.domain.operations import Stage
 from provd.operations.steps.boot import offer_installer
@@ -57,7 +57,28 @@ async def _leave_offline(context: Context) -> None:
 
 
 async def _leave_for_good(context: Context) -> None:
-    await context.services.leave.leave_for_good(await context.with_password())
+    context = await context.with_password()
+    await context.services.leave.leave_for_good(context)
+    if advice := await _what_counts_on_it(context):
+        await context.report(Event.CLUSTER_UNDO, "; ".join(advice), Level.WARNING)
+
+
+async def _what_counts_on_it(context: Context) -> list[str]:
+    """Proxmox VE cannot remove a QDevice or a replica while a member is offline."""
+    admin, node = context.services.admin, context.node
+    try:
+        cluster = await admin.cluster(context.password, avoid=node)
+        jobs = await admin.replication_jobs(context.password, avoid=node)
+    except ClusterFailed as exc:
+        return [f"a QDevice or replication jobs may still count on {node}: {exc}"]
+    advice = [
+        f"a replication job still names {node}: run `pvesr delete {job.id} --force`"
+        for job in jobs
+        if job.involves(node)
+    ]
+    if cluster.qdevice_votes:
+        advice.append(f"the QDevice was set up for a cluster with {node}: run `pvecm qdevice remove`")
+    return advice
 
 
 async def _leave_ha_rules(context: Context) -> None:

@@ -48,6 +48,12 @@ def redundancy(facts: Facts) -> Check | None:
             f"Ceph has not confirmed that it can do without {facts.name}: {objection}.",
             advice="Check `ceph status`. A forced rebuild still waits until Ceph agrees.",
         )
+    if problems := facts.risks.ceph_problems:
+        return warning(
+            "ceph redundancy",
+            f"Ceph can do without {facts.name}, but is not healthy: {listed(problems)}.",
+            advice="Repair that first. The last step waits until Ceph is healthy.",
+        )
     return ok("ceph redundancy", f"Ceph can do without {facts.name}.")
 
 

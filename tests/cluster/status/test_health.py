@@ -175,6 +175,11 @@ def test_other_findings() -> None:
     assert all(fact in text for fact in ("pve2 8.4.14", "HA pve3", "vm:100", "QDevice"))
 
 
+def test_a_qdevice_is_fine_only_if_it_breaks_a_tie():
+    results = [only(said(survey(cluster(count, qdevice_votes=1))), "QDevice").result for count in (1, 2, 3)]
+    assert results == [Result.WARNING, Result.OK, Result.WARNING]
+
+
 def test_no_cluster_and_an_unreachable_cluster() -> None:
     """Only the second one is a problem."""
     [alone] = judge(ProxmoxSection(), EQUIPPED, None, "", NOW)

@@ -63,3 +63,20 @@ async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path, mo
         assert never_below_quorum(world)
         assert machine.wipes() == 1
         assert "private key of the cluster" not in world.log.read_text()
+
+
+async def test_a_member_with_replicas_is_removed_only_if_it_is_offline(tmp_path):
+    async with cluster_with(tmp_path, 2, members=1) as (world, [machine], [host]):
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve1"))
+            state.replication.append(ReplicationJob(id="100-0", guest=100, source="pve1", target="pve2"))
+        path = f"/api/hosts/{host['id']}?cluster=remove"
+        assert "100-0" in (await world.call("DELETE", path, expect=409))["detail"]
+        qdevice.set_up(world.cluster)
+        await world.power_off(machine)
+        over = await world.until_over(await world.call("DELETE", path, expect=202))
+        log = " ".join(await world.messages(over))
+        assert (over["outcome"], world.member_states()) == ("done", {"pve1": True})
+        assert "`pvesr delete 100-0 --force`" in log
+        assert "`pvecm qdevice remove`" in log
+        assert never_below_quorum(world)

@@ -1,0 +1,41 @@
+"""The consent to untested parts of a rebuild and of a renewal."""
+
+from playwright.sync_api import expect
+
+from browser.homelab import open_homelab
+from browser.pages import open_page
+from deploy.lab.cluster.state import Guest, ReplicationJob
+
+
+def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
+    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+        lab.start()
+        machine = lab.world.member_machine(3)
+        host = lab.do(lab.world.register_member, machine)
+        lab.do(lab.world.power_on_member, machine)
+        with lab.world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve1"))
+            state.replication.append(ReplicationJob(id="100-0", guest=100, source="pve1", target="pve3"))
+        page = visit(lab)
+        consent = page.get_by_label("accept that ZFS replication")
+
+        open_page(page, f"/hosts/{host['id']}")
+        page.locator("#open-rebuild").click()
+        expect(page.locator("#verdict")).to_have_attribute("data-verdict", "blocked")
+        page.screenshot(path="/var/tmp/clusters-w/s0.png")
+        consent.check()
+        expect(page.locator("#rebuild-force")).to_have_count(0)
+        expect(consent).to_be_checked()
+        page.screenshot(path="/var/tmp/clusters-w/s1.png")
+
+        open_page(page, "/cluster")
+        page.locator("#renew-form [type=submit]").click()
+        expect(consent).to_be_visible()
+        expect(page.locator("#confirm-form")).to_have_count(0)
+        page.screenshot(path="/var/tmp/clusters-w/s2.png", full_page=True)
+        consent.check()
+        page.locator("#confirm-word").fill("renew")
+        page.locator("#confirm-form [type=submit]").click()
+        expect(page.locator("#renewal")).to_be_visible()
+        assert lab.call("GET", "/api/cluster/renewal")["renewal"]["accept_untested"] == ["replication"]
+        page.close()
