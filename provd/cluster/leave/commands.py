@@ -7,6 +7,7 @@ PROVD_ROOT is a prefix for paths, so that tests can run them in a directory.
 import re
 
 from provd.cluster.ssh.shell import shell
+from provd.cluster.status import qdevice
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
@@ -24,11 +25,14 @@ systemctl disable --now pve-ha-lrm pve-ha-crm
 [ ! -e "$key" ] || mv -fT "$key" "$key.disarmed-by-provd"
 """
 
+# systemd stops corosync-qdevice with corosync, but does not start it again.
 _ARM = """\
 key="${PROVD_ROOT:-}/etc/corosync/authkey"
 [ -e "$key.disarmed-by-provd" ] || exit 0
 [ -e "$key" ] || cp -p "$key.disarmed-by-provd" "$key" || exit 1
-systemctl start corosync && systemctl enable --now pve-ha-crm pve-ha-lrm && rm "$key.disarmed-by-provd"
+systemctl start corosync && systemctl enable --now pve-ha-crm pve-ha-lrm || exit
+! has_qdevice 2>/dev/null || systemctl start corosync-qdevice || exit
+rm "$key.disarmed-by-provd"
 """
 
 # The exit status must arrive before the network goes down.
@@ -141,7 +145,7 @@ def disarm_command() -> str:
 
 def arm_command() -> str:
     """Undo `disarm_command`."""
-    return shell(_ARM)
+    return shell(qdevice.FUNCTIONS + _ARM)
 
 
 def stop_corosync_command() -> str:

@@ -98,6 +98,14 @@ async def test_arming_undoes_disarming(node: FakeRoot) -> None:
     assert node.calls() == ["systemctl start corosync", "systemctl enable --now pve-ha-crm pve-ha-lrm"]
 
 
+async def test_arming_connects_to_the_qdevice_again(node):
+    clustered(node)
+    node.put("etc/pve/corosync.conf", "quorum {\n  device {\n  }\n}\n")
+    await node.run(leave_commands.disarm_command())
+    await twice(node, leave_commands.arm_command())
+    assert node.calls()[-1] == "systemctl start corosync-qdevice"
+
+
 async def test_arming_keeps_a_newer_key(node: FakeRoot) -> None:
     """A host that has joined again keeps the current key."""
     clustered(node)

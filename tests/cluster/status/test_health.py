@@ -176,7 +176,8 @@ def test_other_findings() -> None:
 
 
 def test_a_qdevice_is_fine_only_if_it_breaks_a_tie():
-    results = [only(said(survey(cluster(count, qdevice_votes=1))), "QDevice").result for count in (1, 2, 3)]
+    checks = [check for count in (1, 2, 3) for check in said(survey(cluster(count, qdevice_votes=1)))]
+    results = [check.result for check in checks if check.name == "QDevice"]
     assert results == [Result.WARNING, Result.OK, Result.WARNING]
 
 
