@@ -28,6 +28,7 @@ def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
 
         open_page(page, "/cluster")
         page.locator("#renew > summary").click()
+        page.locator(f"#renew-{host['id']}").check()
         page.locator("#renew-form [type=submit]").click()
         expect(consent).to_be_visible()
         expect(page.locator("#confirm-form")).to_have_count(0)
