@@ -19,7 +19,7 @@ untested_option = click.option(
     "--accept-untested",
     type=click.Choice([one.value for one in Untested]),
     multiple=True,
-    help="Accept a part that provd's tests cannot run on real disks. Repeat it for each one.",
+    help="Accept a part that was not tested on real systems. Repeat it for each one.",
 )
 
 _LISTS = (("comes_back", "Comes back", "green"), ("changes", "Changes", "yellow"), ("lost", "Is lost", "red"))

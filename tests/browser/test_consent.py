@@ -32,7 +32,6 @@ def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
         page.locator("#renew-form [type=submit]").click()
         expect(consent).to_be_visible()
         expect(page.locator("#confirm-form")).to_have_count(0)
-        page.screenshot(path="/var/tmp/clusters-w/s2.png", full_page=True)
         consent.check()
         page.locator("#confirm-word").fill("renew")
         page.locator("#confirm-form [type=submit]").click()

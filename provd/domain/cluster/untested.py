@@ -1,4 +1,4 @@
-"""The parts of a rebuild that need the operator's consent, because they were never run on real disks."""
+"""The parts of a rebuild that need the operator's consent, because they were never run on real systems."""
 
 from enum import StrEnum
 
@@ -7,4 +7,5 @@ class Untested(StrEnum):
     """Each is also the name of the check that asks for the consent."""
 
     CEPH = "ceph"
+    QDEVICE = "qdevice"
     REPLICATION = "replication"

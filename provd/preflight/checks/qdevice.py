@@ -4,6 +4,7 @@ from provd.cluster.status.qdevice import without_vote
 from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.cluster import Survey
+from provd.domain.cluster.untested import Untested
 from provd.preflight.facts import Facts, listed
 
 SET_UP_AGAIN = "run `pvecm qdevice remove` on a member first, and `pvecm qdevice setup` afterwards"
@@ -45,8 +46,9 @@ def qdevice(facts: Facts) -> Check | None:
         ]:
             message = f"The QDevice does not vote for {listed(others)}."
             return blocked("qdevice", message, votes, "Check `systemctl status corosync-qdevice` there.")
-    return warning(
-        "qdevice",
-        f"The QDevice must stay online until {facts.name} has joined. provd then connects the host to it.",
-        votes,
+    message = (
+        f"The QDevice must stay online until {facts.name} has joined. provd then connects the host to it."
     )
+    if len(cluster.without_node(facts.name).nodes) > 1:
+        return facts.untested(Untested.QDEVICE, f"{message} This was only tested with two members.", votes)
+    return warning("qdevice", message, votes)

@@ -151,7 +151,9 @@ class Replace(Rebuild):
         await self.world.power_off(self.machine)
         self.disks += 1
         self.machine.replace_disk("nvme0n1", serial=f"NEWDISK{self.disks}")
-        await self.post("replace", {"old_system_is_off": True, "force": ["ha"], "accept_untested": ["ceph"]})
+        await self.post(
+            "replace", {"old_system_is_off": True, "force": ["ha"], "accept_untested": ["ceph", "qdevice"]}
+        )
         self.is_dead = True
 
     async def assist(self):
