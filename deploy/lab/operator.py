@@ -28,7 +28,8 @@ async def wait_for_rebuilds(client: httpx.AsyncClient, specs: Sequence[LabMachin
             hosts = {str(host["mac"]).lower(): host for host in response.json()["hosts"]}
             idle = [host["id"] for host in hosts.values() if host["operation_id"] is None]
             if wanted <= hosts.keys() and all([await _is_accepted(client, host_id) for host_id in idle]):
-                await client.post("/api/cluster/updates")
+                if hosts:
+                    await client.post("/api/cluster/updates")
                 return
         await trio.sleep(READY_POLL_SECONDS)
 
@@ -77,12 +78,14 @@ class Operator:
 
     async def _introduce(self) -> None:
         """Register machines, and power on the others so that provd discovers them."""
+        await self.client.get("/healthz")  # A machine that boots before provd runs is not discovered.
         if self.iso is not None and not (await self._get("/api/images"))["images"]:
             response = await self.client.post("/api/images", json={"path": str(self.iso)})
             response.raise_for_status()
         for machine, spec in zip(self.machines, self.specs, strict=True):
             if not spec.register:
-                self._power_on(machine)
+                if spec.hostname is None:  # Members start with the lab.
+                    self._power_on(machine)
                 continue
             wanted: dict[str, object] = {
                 "mac": spec.mac,
