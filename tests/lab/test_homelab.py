@@ -118,6 +118,8 @@ async def test_waits_until_every_idle_machine_can_be_rebuilt(monkeypatch: pytest
     def answer(request: httpx.Request) -> httpx.Response:
         if request.url.path == "/api/hosts":
             return httpx.Response(200, json={"hosts": hosts[: next(registered, 3)]})
+        if request.url.path == "/api/cluster/updates":
+            return httpx.Response(200)
         assert request.url.query == b"dry_run=true"
         return httpx.Response(200, json={"verdict": verdicts[int(request.url.path.split("/")[3])].pop(0)})
 
