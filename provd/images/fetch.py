@@ -225,17 +225,17 @@ async def _append(client: AsyncClient, url: str, file: Path, progress: Progress)
             piece.clear()
             progress.at(done, max(total, done))
 
+        problem = ""
         try:
             async for data in pieces:
                 piece += data
                 if len(piece) >= PIECE:
                     await save()
-        except HTTPError:
-            await save()
-            raise
+        except HTTPError as exc:
+            problem = describe_failure(exc)
         await save()
-        if done < total:
-            raise _Interrupted("the server sent only a part")
+        if problem or done < total:
+            raise _Interrupted(problem or "the server sent only a part")
 
 
 def _extent(response: Response, url: str, present: int) -> tuple[int, int]:
