@@ -87,6 +87,7 @@ def own_time(world, log, operation):
                 last[place] = took
             elif place in known:
                 found[step, part] += took
+                found[step, "count"] += 1
             known.add(place)
         found[step, "pauses"] = sum(last.values())
     return found
@@ -116,7 +117,8 @@ async def measure(world, log, title, path, *, by_step):
     own, whole = parts["pauses"] + parts["logins"] + between, parts["all"] + between
     lines = [
         f"{title}: {own:.1f} s of {whole:.1f} s per member are provd's own ({own / whole:.0%}): pauses "
-        f"{parts['pauses']:.1f} s, logins {parts['logins']:.1f} s, between {between:.1f} s"
+        f"{parts['pauses']:.1f} s, {parts['count']:.0f} logins {parts['logins']:.1f} s, "
+        f"between {between:.1f} s"
     ]
     for step in dict.fromkeys(step for step, _ in steps if by_step):
         lines.append(f"  {step:20}" + "".join(f"{part:>8} {steps[step, part]:5.2f}" for part in parts))
