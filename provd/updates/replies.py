@@ -112,7 +112,8 @@ def _bytes(pattern: str, text: str) -> int:
     found = re.search(pattern, text)
     if found is None:
         return 0
-    return round(float(found[1].replace(",", "")) * 10 ** (3 * " kMGTP".index(found[2] or " ")))
+    unit: int = 1000 ** " kMGTP".index(found[2] or " ")
+    return round(float(found[1].replace(",", "")) * unit)
 
 
 def _space(lines: Sequence[str]) -> Iterator[Space]:

@@ -50,6 +50,7 @@ def quorum(facts: Facts, may_be_off: Collection[str], *, has_qdevice: bool) -> C
 def guests(facts: Facts, staying: Collection[int]) -> Iterator[Check]:
     """`staying` are stopped guests that need not move."""
     assert isinstance(facts.survey, Survey), "it is a running member"
+    services = facts.survey.ha_services or ()
     if facts.survey.guests is not None:
         moving = tuple(one for one in facts.survey.guests if one.vmid not in staying)
         facts = evolve(facts, survey=evolve(facts.survey, guests=moving))
@@ -66,9 +67,7 @@ def guests(facts: Facts, staying: Collection[int]) -> Iterator[Check]:
         if facts.own_guest:
             yield warning("provd", f"{facts.own_guest}. It moves to another member first.")
     if (check := workload.ha(facts)) is not None:
-        has_moves = any(
-            facts.is_this_host(one.node) and not one.stays for one in facts.survey.ha_services or ()
-        )
+        has_moves = any(facts.is_this_host(one.node) and not one.stays for one in services)
         if check.blocks or has_moves:
             yield check
 
