@@ -5,9 +5,11 @@ import os
 import signal
 import sys
 import time
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
+import httpx
 import trio
 
 from deploy.lab import dead_member, homelab
@@ -73,6 +75,8 @@ async def _ready(made: homelab.Lab, dead: bool) -> None:
     async with made.client(os.environ.get("PROVD_API_TOKEN")) as client:
         with trio.move_on_after(READY_SECONDS):
             await wait_for_rebuilds(client, made.specs)
+            with suppress(httpx.HTTPError):
+                await client.post("/api/cluster/updates")
             if any(spec.register and spec.hostname for spec in made.specs):
                 (await client.post("/api/cluster/import", json={})).raise_for_status()
             if dead:

@@ -20,7 +20,7 @@ READY_POLL_SECONDS = 0.2
 
 
 async def wait_for_rebuilds(client: httpx.AsyncClient, specs: Sequence[LabMachine]) -> None:
-    """Wait until provd accepts a rebuild of each idle registered machine. Then check for updates."""
+    """Wait until provd accepts a rebuild of each idle registered machine."""
     wanted = {spec.mac for spec in specs if spec.register}
     while True:
         with suppress(httpx.HTTPError):
@@ -28,8 +28,6 @@ async def wait_for_rebuilds(client: httpx.AsyncClient, specs: Sequence[LabMachin
             hosts = {str(host["mac"]).lower(): host for host in response.json()["hosts"]}
             idle = [host["id"] for host in hosts.values() if host["operation_id"] is None]
             if wanted <= hosts.keys() and all([await _is_accepted(client, host_id) for host_id in idle]):
-                if hosts:
-                    await client.post("/api/cluster/updates")
                 return
         await trio.sleep(READY_POLL_SECONDS)
 
