@@ -25,7 +25,7 @@ from provd.store.host_options import options_to_json
 View = Mapping[str, object]
 
 Time = Annotated[str, datetime]
-Attention = Literal["failed", "paused", "machine", "disks", "password", "late", "leftovers"]
+Attention = Literal["failed", "paused", "machine", "disks", "password", "late", "leftovers", "maintenance"]
 
 
 class BuildView(TypedDict):

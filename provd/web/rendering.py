@@ -166,7 +166,7 @@ def environment() -> Environment:
 
 def group(host: View) -> str:
     """The filter on the hosts page that `host` belongs to."""
-    if host["attention"] in ("paused", "machine", "disks", "password", "late", "leftovers", "queued"):
+    if host["attention"] not in (None, "failed"):
         return "waiting"
     return str(host["state"]) if host["state"] in SETTLED else "working"
 

@@ -1,18 +1,18 @@
 """Hosts as shown by the API and the pages: data from the database, plus delays and usual times."""
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from functools import cached_property, lru_cache
 from typing import TypedDict
 
 from attrs import frozen
 
-from provd.domain.hosts import Discovery, Host
+from provd.domain.hosts import Discovery, Host, HostId
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Operation
 from provd.progress.lateness import ON_TIME, Delay, Evidence, judge
 from provd.store import hosts, leftovers, operations
-from provd.store.cluster import departures
+from provd.store.cluster import departures, maintenance
 from provd.store.database import ROWS_KNOWN, Db, now
 from provd.store.machines import disk_selections, wipes
 from provd.web.daemon_parts import Parts
@@ -30,7 +30,8 @@ class HostRecord:
     host: Host
     builds: Sequence[Operation]
     """Its last operations, newest last."""
-    has_leftovers: bool
+    unresolved: Attention | None
+    """What its leftovers mean."""
 
     @property
     def operation(self) -> Operation | None:
@@ -42,7 +43,7 @@ class HostRecord:
         """The cached view. None if it also depends on other data, such as the time."""
         if self.operation is not None or self.host.state not in SETTLED:
             return None
-        attention = _idle_attention(self.host, has_leftovers=self.has_leftovers)
+        attention = _idle_attention(self.host, self.unresolved)
         return host_view(self.host, None, due=None, attention=attention, usual=None, builds=self.builds)
 
     @cached_property
@@ -57,15 +58,20 @@ class HostRecord:
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def record(host: Host, *builds: Operation, has_leftovers: bool = False) -> HostRecord:
+def record(host: Host, *builds: Operation, unresolved: Attention | None = None) -> HostRecord:
     """The same object until something about the host changes, with its cached views."""
-    return HostRecord(host, builds, has_leftovers)
+    return HostRecord(host, builds, unresolved)
 
 
 def records_of(db: Db, found: Sequence[Host]) -> tuple[HostRecord, ...]:
     builds = operations.latest_of_each(db, BUILDS, [host.id for host in found])
-    left = leftovers.hosts(db)
-    return tuple(record(host, *builds.get(host.id, ()), has_leftovers=host.id in left) for host in found)
+    left = _unresolved(db)
+    return tuple(record(host, *builds.get(host.id, ()), unresolved=left.get(host.id)) for host in found)
+
+
+def _unresolved(db: Db) -> Mapping[HostId, Attention]:
+    """For the hosts with leftovers. Those of a maintenance are intended."""
+    return {one: "maintenance" if maintenance.is_on(db, one) else "leftovers" for one in leftovers.hosts(db)}
 
 
 def record_page(db: Db, limit: int, after: str = "") -> tuple[HostRecord, ...]:
@@ -154,16 +160,14 @@ def _asks_for_disks(parts: Parts, host: Host) -> bool:
     return host.state is State.PXE_BOOTED and parts.store.read_cached(disk_selections.is_asking, host.id)
 
 
-def _idle_attention(host: Host, *, has_leftovers: bool) -> Attention | None:
-    if host.state is State.FAILED:
-        return "failed"
-    return "leftovers" if has_leftovers else None
+def _idle_attention(host: Host, unresolved: Attention | None) -> Attention | None:
+    return "failed" if host.state is State.FAILED else unresolved
 
 
 def attention_of(parts: Parts, host: Host, operation: Operation | None) -> Attention | None:
     """Why the host needs attention; None: it does not."""
     if operation is None or host.state is State.FAILED:
-        return _idle_attention(host, has_leftovers=host.id in parts.store.read_cached(leftovers.hosts))
+        return _idle_attention(host, parts.store.read_cached(_unresolved).get(host.id))
     if operation.paused:
         return "paused"
     if question_of(parts, host) is not None:

@@ -149,6 +149,7 @@ async def test_a_member_in_maintenance_takes_no_guests_and_counts_as_off(tmp_pat
 
         await world.call("DELETE", f"{own}/maintenance", expect=409)
         await run("POST", f"{own}/maintenance")
+        assert (await world.call("GET", own))["attention"] == "maintenance"
         assert "pve2" not in places(world).values()
         assert await blockers(world, f"{own}/maintenance") == ["maintenance"]
         offer_updates(three.root, KERNEL)
