@@ -29,7 +29,7 @@ class Kind(StrEnum):
     """Applies the profile of a running member again."""
     WIPE = "wipe"
     """Erases disks."""
-    REPLACE = "replace"
+    REPLACE = "replacement"
     """Rebuilds a dead member from its snapshot, on a new disk or another machine."""
     INSPECTION = "inspection"
     """Reads the hardware and disks of a machine with the live system."""

@@ -16,7 +16,6 @@ STATES: dict[str, str] = {
 KINDS: dict[str, str] = {
     Kind.REJOIN: "join",
     Kind.DECOMMISSION: "removal",
-    Kind.REPLACE: "replacement",
     Kind.PROFILE: "profile update",
     Kind.RETURN: "end of maintenance",
     Kind.WIPE: "disk erasure",
