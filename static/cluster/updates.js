@@ -2,7 +2,7 @@
 
 import { Problem, call, fragment, post } from "../common/api.js";
 import { selected, wireForm } from "../common/forms.js";
-import { refresh } from "../events/refresh.js";
+import { parse, refresh } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
 
 const watch = ({ id }) => location.assign(`/ops/${id}`);
@@ -26,8 +26,7 @@ function wireChecked(name, path, requestOf, next) {
     show("Checking…");
     try {
       const request = requestOf(Object.fromEntries(new FormData(byId(`${name}-form`))));
-      const html = await fragment("POST", `${path}?dry_run=true`, request);
-      const result = new DOMParser().parseFromString(html, "text/html").body.firstElementChild;
+      const result = parse(await fragment("POST", `${path}?dry_run=true`, request));
       // Only the last check counts, in whatever order they end.
       if (mine === checks) show(result.dataset.message, result);
     } catch (problem) {

@@ -33,9 +33,12 @@ const MORPH = {
   },
 };
 
+// The first element of HTML from provd.
+export const parse = (html) => new DOMParser().parseFromString(html, "text/html").body.firstElementChild;
+
 // Merges HTML from provd into `element`.
 export function merge(element, html) {
-  const next = new DOMParser().parseFromString(html, "text/html").body.firstElementChild;
+  const next = parse(html);
   tick(next);
   Idiomorph.morph(element, next, MORPH);
 }
