@@ -4,7 +4,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked
-from provd.cli.forecast import print_forecast, restore_option, untested_option
+from provd.cli.members.forecast import print_forecast, restore_option, untested_option
 from provd.cli.operations import finish
 from provd.cli.output import (
     complete_host,

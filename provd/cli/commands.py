@@ -15,26 +15,26 @@ from provd.cli.access import session, sign_in, token
 from provd.cli.backup import backup, restore
 from provd.cli.client import Client
 from provd.cli.cluster import cluster
-from provd.cli.connect import connect, disconnect, import_members
 from provd.cli.doctor import check_config, doctor
 from provd.cli.errors import EXIT_INTERRUPTED, Blocked, Failed, WrongUse
 from provd.cli.hosts import host, preflight
 from provd.cli.hosts_file import apply, export
 from provd.cli.images import image
-from provd.cli.inspection import inspect, install
-from provd.cli.leftovers import leftovers, repair
 from provd.cli.login import login, logout
 from provd.cli.machines import machine
+from provd.cli.members.leftovers import leftovers, repair
+from provd.cli.members.replace import replace
+from provd.cli.members.snapshots import snapshots
+from provd.cli.members.updates import maintenance, update_cluster, update_host, updates
+from provd.cli.onboarding.connect import connect, disconnect, import_members
+from provd.cli.onboarding.inspection import inspect, install
+from provd.cli.onboarding.settings import settings
+from provd.cli.onboarding.setup import setup
 from provd.cli.operations import operation
 from provd.cli.output import print_checks
 from provd.cli.power import boot_once, power, trust_bmc
-from provd.cli.replace import replace
-from provd.cli.settings import settings
-from provd.cli.setup import setup
-from provd.cli.snapshots import snapshots
 from provd.cli.status import status
 from provd.cli.system_disks import disks
-from provd.cli.updates import maintenance, update_cluster, update_host, updates
 from provd.cli.wipe import certificate, wipe
 from provd.deprecated import commands as deprecated_commands
 from provd.domain.errors import ConfigError, ProvdError, leaves_of

@@ -7,7 +7,7 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.edit_host import edit
 from provd.cli.errors import Blocked, Failed, WrongUse
-from provd.cli.forecast import print_forecast, restore_option, untested_option
+from provd.cli.members.forecast import print_forecast, restore_option, untested_option
 from provd.cli.operations import cancel_operation, finish
 from provd.cli.output import (
     age,

@@ -17,7 +17,7 @@ from typing import IO, Any
 import attrs
 import trio
 
-from provd.cli.credential_files import check_credential_files
+from provd.cli.onboarding.credential_files import check_credential_files
 from provd.cluster.credentials.files import credentials_dir
 from provd.config.provisioning import Config, describe
 from provd.daemon import sole_daemon

@@ -6,7 +6,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked
-from provd.cli.forecast import untested_option
+from provd.cli.members.forecast import untested_option
 from provd.cli.operations import finish
 from provd.cli.output import (
     confirm,

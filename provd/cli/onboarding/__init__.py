@@ -1,0 +1,1 @@
+"""The commands that lead from the installation to the first new node."""
