@@ -138,9 +138,14 @@ class Rejoin(Rebuild):
 
 
 class Replace(Rebuild):
-    """The system disk dies before each attempt. The guests stay on the node, because HA is not simulated."""
+    """The system disk dies before each attempt: in a maintenance, so that guests and replicas must return."""
 
     disks = 0
+
+    async def prepare(self):
+        if (await self.host())["state"] == "ready" and not await self.leftovers():
+            await self.post("maintenance")
+            await self.wait()
 
     async def rebuild(self):
         if self.world.member_states().get(NAME):
