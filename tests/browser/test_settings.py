@@ -87,6 +87,7 @@ def test_an_administrator_sets_provd_up(tmp_path, visit, witness, screenshots):
             dialog.get_by_label("Name", exact=True).fill("phone")
             dialog.get_by_label("Apprise URL").fill("ntfy://localhost:1/topic")
             press(dialog, "Save")
+            expect(dialog).to_have_count(0)  # Behind an open dialog, a field takes no input.
             page.locator("#token-name").fill("ci")
             press(page, "Create a token")
             expect(page.locator("#new-token")).not_to_be_empty()
