@@ -15,7 +15,7 @@ from provd.operations.steps.step import Step
 from provd.profile import steps as profile_steps
 from provd.profile.apply import take_steps
 from provd.profile.network import check_network
-from provd.profile.restore.next_boot import keep_cards
+from provd.profile.restore.kernel.next_boot import keep_cards
 
 ANSWER_SECONDS = 60.0
 

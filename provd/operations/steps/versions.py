@@ -17,7 +17,7 @@ from provd.domain.text.wording import duration
 from provd.operations.steps import packages
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step
-from provd.profile.restore import drivers
+from provd.profile.restore.kernel import drivers
 from provd.store.database import now
 from provd.system.ssh import Completed
 from provd.updates import ceiling, commands

@@ -15,10 +15,12 @@ from provd.domain.errors import ProfileFailed
 from provd.domain.installation.profile import Repositories
 from provd.profile import scripts
 from provd.profile.network import ATTEMPT_SECONDS, NETWORK_IN_USE, try_network
-from provd.profile.restore import compare, drivers, install, interfaces, network, paths, software, transfer
+from provd.profile.restore import compare, interfaces, network, paths, software, transfer
+from provd.profile.restore.apt import install
 from provd.profile.restore.archive import Entry, Files, encode, pack, parents
 from provd.profile.restore.forecast import shown
-from provd.profile.restore.next_boot import keep_cards
+from provd.profile.restore.kernel import drivers
+from provd.profile.restore.kernel.next_boot import keep_cards
 from provd.profile.restore.paths import Topic
 from provd.profile.restore.plan import BESIDE, Plan
 from provd.profile.restore.save import Detail, read_settings

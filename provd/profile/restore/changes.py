@@ -8,9 +8,9 @@ from provd.cluster.status.machine import Machine
 from provd.domain.cluster.snapshot import NodeFacts
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.restore import network, paths
+from provd.profile.restore.apt.packages import installed
 from provd.profile.restore.archive import Entry
 from provd.profile.restore.forecast import shown
-from provd.profile.restore.packages import installed
 from provd.profile.restore.paths import Topic
 from provd.profile.restore.settings import Settings
 from provd.profile.restore.stock import stock

@@ -7,9 +7,9 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.data_disks import data_pools
 from provd.profile.restore import inventory, mounts, network, paths, software
-from provd.profile.restore.drivers import drivers
+from provd.profile.restore.apt.packages import Course, installed
 from provd.profile.restore.inventory import Fate
-from provd.profile.restore.packages import Course, installed
+from provd.profile.restore.kernel.drivers import drivers
 from provd.profile.restore.paths import Topic
 from provd.profile.restore.plan import BESIDE, Plan
 from provd.profile.restore.settings import Settings

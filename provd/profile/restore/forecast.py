@@ -13,10 +13,10 @@ from provd.domain.installation.profile import Repositories
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.restore import accounts, interfaces, inventory, mounts, network, paths, software
+from provd.profile.restore.apt.packages import PINNED_KERNEL, Course
 from provd.profile.restore.archive import is_below, parents
-from provd.profile.restore.drivers import cards_of
 from provd.profile.restore.inventory import Fate, Thing
-from provd.profile.restore.packages import PINNED_KERNEL, Course
+from provd.profile.restore.kernel.drivers import cards_of
 from provd.profile.restore.paths import Topic
 from provd.profile.restore.plan import BESIDE, CONFIGURED, NO_NAME_SERVER, Plan
 from provd.profile.restore.stock import Kind

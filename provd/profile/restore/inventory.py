@@ -10,8 +10,8 @@ from enum import StrEnum
 from attrs import evolve, frozen
 
 from provd.profile.restore import mounts, paths
+from provd.profile.restore.apt.packages import PINNED_KERNEL
 from provd.profile.restore.archive import is_below
-from provd.profile.restore.packages import PINNED_KERNEL
 from provd.profile.restore.paths import Topic
 from provd.profile.restore.plan import NOT_CHOSEN, TOO_LARGE, Plan
 from provd.profile.restore.stock import Found, Kind, is_built_link

@@ -12,10 +12,10 @@ from provd.domain.installation.network import IPInterface
 from provd.domain.installation.profile import NO_PROFILE, Profile, Repositories
 from provd.domain.installation.restore import Restore
 from provd.profile.restore import accounts, interfaces, mounts, network, paths, software
+from provd.profile.restore.apt.packages import PINNED_KERNEL, Course, Packages, choose
 from provd.profile.restore.archive import Entry, Files, encode, is_below, parents
-from provd.profile.restore.drivers import Driver, blacklisted, drivers, without_blacklists
+from provd.profile.restore.kernel.drivers import Driver, blacklisted, drivers, without_blacklists
 from provd.profile.restore.mounts import Mount
-from provd.profile.restore.packages import PINNED_KERNEL, Course, Packages, choose
 from provd.profile.restore.paths import Topic
 from provd.profile.restore.settings import Settings
 from provd.profile.restore.stock import Found, Kind, empty_directories, stock

@@ -11,9 +11,11 @@ from provd.cluster.status.roles import FUNCTIONS
 from provd.domain.errors import ProfileFailed
 from provd.domain.installation.restore import Restore
 from provd.domain.text.untrusted_json import one_line
-from provd.profile.restore import archive, drivers, interfaces, mounts, network, packages, paths, transfer
+from provd.profile.restore import archive, interfaces, mounts, network, paths, transfer
+from provd.profile.restore.apt import packages
+from provd.profile.restore.apt.packages import Course
 from provd.profile.restore.archive import Entry, parents
-from provd.profile.restore.packages import Course
+from provd.profile.restore.kernel import drivers
 from provd.profile.restore.paths import Topic
 from provd.profile.restore.settings import Settings
 from provd.profile.restore.stock import Kind, empty_directories, is_built_link, read_stock, stock

@@ -9,8 +9,9 @@ import pytest
 from provd.domain.errors import ProfileFailed
 from provd.domain.installation.profile import Profile, Repositories
 from provd.domain.installation.restore import Restore
-from provd.profile.restore import actions, drivers, inventory, network
-from provd.profile.restore.next_boot import keep_cards
+from provd.profile.restore import actions, inventory, network
+from provd.profile.restore.kernel import drivers
+from provd.profile.restore.kernel.next_boot import keep_cards
 from provd.profile.restore.save import read_settings
 from provd.profile.steps import steps_of
 

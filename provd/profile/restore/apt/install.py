@@ -5,10 +5,11 @@ from importlib.resources import files
 
 from provd.cluster.ssh.shell import shell
 from provd.domain.errors import ProfileFailed
-from provd.profile.restore import drivers, transfer
+from provd.profile.restore import transfer
+from provd.profile.restore.apt.packages import PINNED_KERNEL, Course, Offer, Package, installed, offers
 from provd.profile.restore.archive import encode
 from provd.profile.restore.forecast import shown
-from provd.profile.restore.packages import PINNED_KERNEL, Course, Offer, Package, installed, offers
+from provd.profile.restore.kernel import drivers
 from provd.profile.restore.plan import Plan
 from provd.profile.restore.settings import Settings
 from provd.profile.scripts import HELPERS, Run, cause, run_script

@@ -7,7 +7,8 @@ from enum import StrEnum
 from attrs import evolve, frozen
 
 from provd.domain.installation.restore import Restore
-from provd.profile.restore import drivers, interfaces
+from provd.profile.restore import interfaces
+from provd.profile.restore.kernel import drivers
 from provd.profile.restore.settings import Settings
 from provd.profile.restore.software import OFFICIAL
 

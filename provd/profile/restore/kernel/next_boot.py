@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from attrs import frozen
 
 from provd.profile import scripts
-from provd.profile.restore import drivers, software, transfer
+from provd.profile.restore import software, transfer
 from provd.profile.restore.forecast import shown
+from provd.profile.restore.kernel import drivers
 from provd.profile.restore.plan import BESIDE
 from provd.profile.restore.settings import Settings
 from provd.profile.scripts import Run, run_script

@@ -1,0 +1,1 @@
+"""Decides which packages come back, and installs them."""

@@ -1,0 +1,1 @@
+"""Gives the next kernel its drivers, and keeps a new system from losing its network cards."""
