@@ -1,5 +1,7 @@
 """Reads the system that a rebuild would restore, and adds it to the facts."""
 
+import re
+
 import trio
 from attrs import evolve, frozen
 
@@ -24,16 +26,23 @@ READ_SECONDS = 45.0
 DEBIAN = {"8": "bookworm", "9": "trixie", "10": "forky"}
 """By the major release of Proxmox VE."""
 
-_PRESENT_DATA = frozenset(
-    f"provd/{fact}"
-    for fact in ("stock", "unmeasured", "guests", "guest-volumes", "storage-places", "datasets", "volumes")
+_PRESENT_DATA = re.compile(
+    r"provd/(stock|unmeasured|covered|not-uncovered|guests|guest-volumes|storage-places|datasets|volumes)"
 )
+"""A snapshot restores the settings, but it is today's data that is erased."""
 
 
 async def forecast_for(plan: Plan, facts: Facts) -> Forecast:
     old = plan.old.release
     release = DEBIAN.get(str(facts.image).partition(".")[0], old) if old else ""
     return await trio.to_thread.run_sync(forecast, plan, release)
+
+
+def _with_present_data(saved: Settings, present: Settings) -> Settings:
+    return Settings(
+        {path: one for path, one in saved.entries.items() if not _PRESENT_DATA.fullmatch(path)}
+        | {path: one for path, one in present.entries.items() if _PRESENT_DATA.fullmatch(path)}
+    )
 
 
 @frozen(eq=False)
@@ -62,8 +71,7 @@ class RestorationReader:
         if found.present is not None:
             facts = self._with_installer_settings(facts, found.present)
             if saved is not None:
-                data = {path: one for path, one in found.present.entries.items() if path in _PRESENT_DATA}
-                saved = Settings({**saved.entries, **data})
+                saved = _with_present_data(saved, found.present)
         if (old := saved or found.present) is not None and old.source:
             plan = self.old_system.plan(facts.host, old, restore, 0 if found.present is None else None)
             lists = await forecast_for(plan, facts)

@@ -177,11 +177,6 @@ def restart_command(boot_id: str) -> str:
     return shell(_HEAD + _RESTART, boot_id)
 
 
-def want_restart_command() -> str:
-    """Request the restart that a new system gets before its join."""
-    return shell(': >"${PROVD_ROOT:-}/run/provd-restart-wanted"')
-
-
 def running_command() -> str:
     return shell(_HEAD + FUNCTIONS + _RUNNING)
 

@@ -150,6 +150,12 @@ SETTINGS = [
         "application", "program /opt/app/bin/app; data /opt/app/data/app.db 500k; put /opt/app/.env $n 600"
     ),
     Change("state", "data /var/lib/grafana/grafana.db 100k; put /var/www/html/index.html $n"),
+    Change(
+        "covered-files",
+        """data '/mnt/old nas/dump/vm.vma' 100k; mkdir /mnt/old; program /usr/local/bin/shares
+        echo 'for at in /mnt/old*; do mount -t tmpfs nas "$at"; done; true' >>/usr/local/bin/shares
+        service /etc/systemd/system/shares.service /usr/local/bin/shares; systemctl enable shares""",
+    ),
     Change("top-level", "put /backup/keys.txt $n; put /todo.txt $n; put /var/backups/etc.tar $n"),
     Change("images", "data /var/lib/vz/template/iso/debian.iso 2M; data /var/lib/vz/dump/old.vma.zst 1M"),
     Change("large-files", "data /root/driver.run 3M; truncate -s 70M /root/disk.raw; put /root/notes.txt $n"),

@@ -11,6 +11,7 @@ from fake_root import FakeRoot
 from namespaces import needs_namespaces
 from provd.domain.errors import ProfileFailed
 from provd.profile.data_disks import import_data_disks
+from provd.profile.restore.archive import unpack
 from provd.profile.restore.mounts import mounts
 from provd.profile.restore.settings import Settings
 from provd.system.ssh import Completed
@@ -53,7 +54,7 @@ esac
 
 
 def mounts_in(fstab):
-    return list(mounts(Settings.parse(archive_of({"etc/fstab": fstab}))))
+    return list(mounts(Settings(unpack(archive_of({"etc/fstab": fstab})))))
 
 
 @pytest.fixture

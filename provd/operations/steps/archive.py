@@ -9,6 +9,7 @@ from provd.domain.text import wording
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step
 from provd.profile.restore.inventory import to_archive
+from provd.profile.restore.stock import mount_points
 from provd.store.cluster import snapshots
 
 ADVICE = (
@@ -46,7 +47,7 @@ async def _take(context: Context) -> Archive | None:
         return None
     async with context.services.admin.open_node(context.node) as session:
         return await old_system.archives.take(
-            session, context.host, context.operation, paths, room, context.report
+            session, context.host, context.operation, paths, room, context.report, mount_points(plan.old)
         )
 
 

@@ -6,6 +6,7 @@ from datetime import timedelta
 import trio
 from attrs import frozen
 
+from provd.cluster.ssh.shell import shell
 from provd.cluster.status.versions import Installed, installed_command, parse_installed
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Check
@@ -18,6 +19,7 @@ from provd.operations.steps import packages
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step
 from provd.profile.restore.kernel import drivers
+from provd.profile.scripts import HELPERS
 from provd.store.database import now
 from provd.system.ssh import Completed
 from provd.updates import ceiling, commands
@@ -181,7 +183,7 @@ async def _follow(context: Context) -> list[str]:
     if found.next_kernel not in ("", found.kernel) and not found.kernel_pinned:
         await _keep_drivers(context, found)
     if found.restart_due:
-        await _run(context, commands.want_restart_command())
+        await _run(context, shell(HELPERS + "restart_wanted"))
     return [] if failure is None else [f"{': '.join([failure.cause, *failure.evidence]).rstrip('.')}."]
 
 

@@ -79,9 +79,8 @@ def forecast(plan: Plan, release: str) -> Forecast:
     _software(plan, release, found)
     _packages(plan, release, found)
     _things(found, inventory.volumes(plan))
-    if unmeasured := plan.old.names("unmeasured"):
-        what = "more data on the system disk" if "sizes" in unmeasured else "changes to the files of packages"
-        found.lost.append(Item(f"{what}, which provd could not measure in time"))
+    _things(found, inventory.covered(plan))
+    _unmeasured(plan, found)
     if plan.old.source == "api":
         _unreadable(plan, found)
     elif "provd/stock" not in plan.old.entries:
@@ -308,6 +307,18 @@ def _software(plan: Plan, release: str, found: Forecast) -> None:
     if old.release and release != old.release and not plan.is_clean:
         title = f"Debian {one_line(old.release)} becomes {release}, with its own package sources"
         found.changes.append(Item(f"{title}. A changed file that is new too is put beside it as *{BESIDE}"))
+
+
+def _unmeasured(plan: Plan, found: Forecast) -> None:
+    """What provd has not seen may be a backup, or the data of a container."""
+    late = plan.old.names("unmeasured")
+    if "sizes" in late:
+        title = "more data on the system disk, which provd could not list in time (the next check is faster)"
+        found.lost.append(Item(title, breaks=True))
+    if "checksums" in late:
+        found.lost.append(Item("changes to the files of packages, which provd could not find in time"))
+    if "provd/not-uncovered" in plan.old.entries:
+        found.lost.append(Item(f"any {inventory.COVERED}: provd could not look there"))
 
 
 def _unreadable(plan: Plan, found: Forecast) -> None:

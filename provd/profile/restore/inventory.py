@@ -42,6 +42,7 @@ SYSTEM_SETTINGS = "system settings"
 MODIFIED = "changed files of packages"
 DATA = "other data on the system disk"
 MOUNTED = "data that containers mount"
+COVERED = "files on the system disk that a mount hides"
 GUEST_DISKS = "disks of its guests, if they can move"
 
 _OWN = Thing("logs and state of the old installation", Fate.ARCHIVE, is_usual=True)
@@ -147,7 +148,7 @@ def _file(plan: Plan, release: str, path: str, found: Found, *, is_known: bool) 
         return stored
     if path.startswith(("tmp/", "var/tmp/")) and found.size >= LARGE:
         return Thing(DATA, Fate.ARCHIVE)
-    place = next((thing for pattern, thing in _COMPILED if pattern.fullmatch(path)), None)
+    place = _place(path)
     if place is not None and (place.is_usual or found.kind is not Kind.EMPTY_DIRECTORY):
         return place
     is_own = is_known or (found.kind is Kind.LINK and bool(found.package))
@@ -199,6 +200,17 @@ def _volume(plan: Plan, place: str, name: str) -> Thing | None:
         ):
             return Thing(GUEST_DISKS, Fate.BACK)
     return _REPLICA if volume[1] in plan.old.names("replicas") else _UNUSED
+
+
+def covered(plan: Plan) -> Iterator[tuple[str, Thing]]:
+    """The files beneath mount points. The archive cannot reach them."""
+    for path, size in plan.old.sizes("covered").items():
+        is_cache = not size or _place(f"{path}/") is _CACHE
+        yield f"/{path}/", evolve(_CACHE if is_cache else Thing(COVERED, Fate.LOST), size=size)
+
+
+def _place(path: str) -> Thing | None:
+    return next((thing for pattern, thing in _COMPILED if pattern.fullmatch(path)), None)
 
 
 def volumes(plan: Plan) -> Iterator[tuple[str, Thing]]:

@@ -7,7 +7,7 @@ from functools import cached_property
 from attrs import field, frozen
 
 from provd.domain.cluster.snapshot import CephServices
-from provd.profile.restore.archive import Files, pack, unpack
+from provd.profile.restore.archive import Files
 
 _NUMBER = re.compile(r"[0-9]{1,20}")
 
@@ -17,15 +17,6 @@ class Settings:
     """All names and contents are untrusted."""
 
     entries: Files = field(repr=False)
-
-    @classmethod
-    def parse(cls, archive: bytes) -> "Settings":
-        """Blocks: call in a worker thread. Raises `ProfileFailed`."""
-        return cls(unpack(archive))
-
-    def pack(self) -> bytes:
-        """Only for a few small files."""
-        return pack(self.entries)
 
     def read(self, path: str) -> str:
         """The text of a file, like etc/fstab. Empty: it is not there."""

@@ -1,7 +1,7 @@
 """Reads the list of files on the system disks that no package brings back."""
 
 import re
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from enum import StrEnum
 from importlib.resources import files
 
@@ -16,6 +16,7 @@ from provd.profile.restore.settings import Settings
 from provd.profile.scripts import Run
 
 _SCRIPT = files(__package__).joinpath("stock.sh").read_text()
+_COVERED = files(__package__).joinpath("covered.sh").read_text()
 _RECORD = re.compile(r"([fldstopmx]) ([0-9]{1,20}) ([0-9]{1,10}) (\S+) (.+)", re.DOTALL)
 _NO_DISK = ("proc", "sys", "dev", "run", "etc/pve")
 
@@ -50,13 +51,13 @@ class Found:
 
 async def read_stock(run: Run, system: Settings, orphans: Collection[str], seconds: int) -> Files:
     """`seconds` is the time for the data outside the system's directories. Raises `ProfileFailed`."""
-    kept = mounts.KeptDirectories.of(system).is_kept
+    directories = mounts.KeptDirectories.of(system)
+    kept = directories.is_kept
     skipped = {
         *_NO_DISK,
         *(path for path, is_kept in kept.items() if is_kept or mounts.GUEST_VOLUME.search(path)),
     }
-    patterns = [re.sub(r"[][*?\\]", r"\\\g<0>", path) for path in sorted(skipped) if path.isprintable()]
-    patterns = [one for one in patterns if not any(one != top and is_below(one, top) for top in _NO_DISK)]
+    patterns = [*_NO_DISK, *find_patterns(path for path in skipped if _is_on_disk(path))]
     # The sum of a large directory must hide neither what guests use nor another file system.
     depths = dict.fromkeys({*mounts.guest_directories(system), *(kept.keys() - skipped)}, 0) | dict.fromkeys(
         mounts.storage_directories(system), 2
@@ -69,7 +70,25 @@ async def read_stock(run: Run, system: Settings, orphans: Collection[str], secon
             f"./{one}'" in error for one in skipped
         ):
             raise ProfileFailed(f"not all files could be listed: {one_line(error)}")
+    covering = [one for one in mount_points(system) if not directories.has(one.rpartition("/")[0])]
+    if seconds and covering:
+        found |= await transfer.read_facts(run, _COVERED, str(seconds), *covering)
     return {path: entry for path, entry in found.items() if path != "provd/errors"}
+
+
+def mount_points(system: Settings) -> Sequence[str]:
+    """Without the root directory, and without those of the kernel and the cluster."""
+    found = (target.lstrip("/") for target in mounts.mounted(system))
+    return sorted(one for one in found if one and one.isprintable() and _is_on_disk(one))
+
+
+def find_patterns(directories: Iterable[str]) -> Sequence[str]:
+    """For `find -path`."""
+    return [re.sub(r"[][*?\\]", r"\\\g<0>", path) for path in sorted(directories) if path.isprintable()]
+
+
+def _is_on_disk(path: str) -> bool:
+    return not any(is_below(path, top) for top in _NO_DISK)
 
 
 def stock(system: Settings) -> Mapping[str, Found]:

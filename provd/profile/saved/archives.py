@@ -1,9 +1,10 @@
 """Archives the files that a rebuild does not restore, and keeps them for some time."""
 
-from collections.abc import Awaitable, Callable, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
 from datetime import datetime
 from functools import partial
 from hashlib import sha256
+from importlib.resources import files as resources
 from pathlib import Path
 from shutil import disk_usage
 
@@ -19,6 +20,7 @@ from provd.domain.operations import Operation
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.restore.archive import Entry, encode, members, parents, unreadable
+from provd.profile.restore.stock import find_patterns
 from provd.profile.restore.transfer import PACK, READERS, Incoming
 from provd.profile.saved import trees
 from provd.profile.scripts import cause
@@ -40,16 +42,7 @@ MOST_NAMED = 1000
 SILENT_SECONDS = 300.0
 PROGRESS_SECONDS = 30.0
 
-# A name that ends with a slash is a tree.
-_SEND = f"""{PACK}\
-names() {{
-    xargs -0r sh -c 'for name; do case "$name" in
-        */) find "./${{name%/}}" -xdev ! -type s -print0 ;;
-        *) printf "./%s\\0" "$name" ;;
-    esac; done; exit 0' provd || echo "the files cannot be listed" >&2
-}}
-cd "${{PROVD_ROOT:-}}/" && pack names --transform "s|^[.]/||S" 3>&1
-"""
+_SEND = PACK + resources(__package__).joinpath("send.sh").read_text()
 
 Report = Callable[[Event, str, Level], Awaitable[None]]
 
@@ -89,16 +82,17 @@ class Archives:
         paths: Sequence[str],
         room: int,
         report: Report,
+        mount_points: Iterable[str] = (),
     ) -> Archive:
-        """One at a time. `clean` deletes what an interrupted one leaves.
+        """One at a time. A tree ends at `mount_points`. `clean` deletes what an interrupted one leaves.
 
         Raises `ProfileFailed`, `SshFailed` and `StoreError`.
         """
-        chosen = _Chosen(room)
+        chosen, command = _Chosen(room), shell(_SEND, "\n".join(find_patterns(mount_points)))
         async with self._writing:
             with archives.open_archives(self.path) as store:
                 await content.sweep(store, self.seal, archives.trees)
-                async with open_stream(session, shell(_SEND), encode("\0".join(paths))) as stream:
+                async with open_stream(session, command, encode("\0".join(paths))) as stream:
                     entries = chosen.of(Incoming(_Transfer(stream, report).receive))
                     writer = Writer(store, self.seal, self._require_space)
                     tree = await trio.to_thread.run_sync(trees.write, writer, entries, limiter=READERS)

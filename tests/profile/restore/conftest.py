@@ -8,6 +8,7 @@ from fake_root import FakeRoot
 from provd.domain.installation.restore import Restore
 from provd.profile.data_disks import import_data_disks
 from provd.profile.restore import actions
+from provd.profile.restore.archive import pack, unpack
 from provd.profile.restore.compare import differences
 from provd.profile.restore.forecast import forecast
 from provd.profile.restore.plan import Plan
@@ -38,7 +39,7 @@ PROGRAMS = {
 }
 SILENT = (
     "apt-cache apt-mark corosync-cfgtool dkms findfs findmnt ifreload ldconfig lsblk lvs mount newaliases "
-    "pvesm sshd swapon systemctl update-ca-certificates update-initramfs vgs zfs zpool"
+    "pvesm sshd swapon systemctl unshare update-ca-certificates update-initramfs vgs zfs zpool"
 )
 
 
@@ -61,7 +62,7 @@ class System(FakeRoot):
         return forecast(Plan(await read_settings(self.run, Detail.SIZES), restore, **choices), release)
 
     async def plan(self, restore=Restore.EVERYTHING, **choices):
-        return Plan(Settings.parse((await read_settings(self.run)).pack()), restore, **choices)
+        return Plan(Settings(unpack(pack((await read_settings(self.run)).entries))), restore, **choices)
 
     async def restore(self, plan):
         """Returns what has changed."""

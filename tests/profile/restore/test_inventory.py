@@ -72,7 +72,7 @@ async def test_a_large_directory_hides_nothing_that_guests_use(old):
 
 
 async def test_a_large_directory_ends_at_another_file_system(old):
-    """The archive takes a directory without the file systems in it."""
+    """The archive takes a directory without the mounts in it."""
     old.program("findmnt", "echo / rpool/ROOT/pve-1; echo /srv/all/own rpool/own")
     for number in range(300):
         for directory in ("mail", "own"):
@@ -141,6 +141,18 @@ async def test_a_directory_that_cannot_be_listed_leaves_no_snapshot(old, path, f
             await read_settings(old.run)
     else:
         assert "etc/hosts" in (await read_settings(old.run)).files
+
+
+async def test_a_disk_that_was_not_listed_in_time_blocks(old):
+    old.program("timeout", 'case "$*" in "15 find "*) exit 124;; esac; exec /usr/bin/timeout "$@"')
+    [item] = [one for one in (await old.forecast()).lost if one.breaks]
+    assert "could not list in time" in item.title
+
+
+async def test_it_is_said_if_provd_cannot_look_beneath_a_mount(old):
+    old.program("findmnt", "echo /mnt/nas nas:/export")
+    old.program("unshare", "exit 1")
+    assert any("could not look there" in title for title in names((await old.forecast()).lost))
 
 
 def builder(paths):
@@ -244,6 +256,16 @@ async def test_a_kernel_without_the_driver_is_not_started(new):
     new.put("etc/kernel/proxmox-boot-uuids", "1234-ABCD\n")
     assert "7.0.2-1-pve has no driver for eno1" in await keep_cards(new.run)
     assert new.calls()[-2:] == [f"proxmox-boot-tool kernel pin {KERNEL}", "proxmox-boot-tool refresh"]
+
+
+@pytest.mark.parametrize(("modinfo", "done"), [("", f"turned off /{BLACKLIST}"), ("exit 1", "has pinned")])
+async def test_a_card_that_modprobe_does_not_know_needs_its_present_driver(new, modinfo, done):
+    with_driver(new, "r8169", "up")
+    new.put("boot/vmlinuz-7.0.2-1-pve", "")
+    new.add(BLACKLIST, "blacklist r8169\n")
+    for program, body in {"modprobe": "exit 1", "modinfo": modinfo, "proxmox-boot-tool": ""}.items():
+        new.program(program, body)
+    assert done in await keep_cards(new.run)
 
 
 @pytest.mark.parametrize("builds", [False, True])

@@ -40,10 +40,12 @@ class Member:
     async def report(self, event, message, level):
         self.reports.append(message)
 
-    async def take(self, *names, room=1 << 30):
-        paths = [self.prefix + name for name in names]
+    async def take(self, *names, room=1 << 30, mounted=()):
+        paths, mounted = ([self.prefix + name for name in some] for some in (names, mounted))
         async with self.sshd.connect() as session:
-            return await self.archives.take(session, self.host, self.operation, paths, room, self.report)
+            return await self.archives.take(
+                session, self.host, self.operation, paths, room, self.report, mounted
+            )
 
     async def entries(self, archive):
         batches = self.parts.saved_files.entries(archive)
@@ -59,6 +61,14 @@ async def member(parts, sshd, tmp_path, monkeypatch):
     host = await host_in(parts, State.READY)
     operation = await parts.store.write(lambda db: operations.open_(db, host, Kind.REBUILD, "a test", now()))
     return Member(parts, sshd, host, operation, tmp_path / "node")
+
+
+async def test_a_tree_ends_only_at_the_mount_points(member):
+    for name in ("srv/a/file", "srv/a* [b]/file", "srv/own/file"):
+        member.put(name, b"text")
+    taken = await member.take("srv/", "srv/own/", mounted=["srv/a* [b]", "srv/own"])
+    assert sorted(await member.entries(taken)) == ["srv", "srv/a", "srv/a/file", "srv/own", "srv/own/file"]
+    assert taken.files == 2
 
 
 async def test_trees_and_single_files_are_archived(member, monkeypatch):

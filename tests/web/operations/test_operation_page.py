@@ -20,7 +20,7 @@ from provd.domain.machines.wipe import Wipe
 from provd.domain.operations import Departure, Kind, Operation, Outcome, Stage
 from provd.domain.text.secrets import Secret
 from provd.operations.leftovers import dismiss
-from provd.profile.restore.archive import Entry
+from provd.profile.restore.archive import Entry, unpack
 from provd.profile.restore.settings import Settings
 from provd.store import activity, leftovers, operations, profile_steps
 from provd.store.cluster import departures, rejoins, snapshots
@@ -532,5 +532,5 @@ async def test_a_pinned_snapshot_can_be_downloaded_and_is_named_before_a_rebuild
     async with parts.old_system.snapshots.saving(system) as tree:
         await parts.fleet.change(take)
     assert "old-settings" in Page(await html(parts, "/ops/1")).all("id")
-    assert Settings.parse(await (await get(parts, "/api/operations/1/old-settings")).get_data()) == system
+    assert Settings(unpack(await (await get(parts, "/api/operations/1/old-settings")).get_data())) == system
     assert "pinned" in Page(await html(parts, "/hosts/1")).all("id")

@@ -74,13 +74,18 @@ connected_cards() {
         card="${device%/device}"
         [ -e "$device/driver/module" ] || continue
         grep -qsx up "$card/operstate" || continue
-        [ "$(modules_for <"$device/modalias")" != - ] || continue # No alias leads to its present driver either.
         kernel="$(next_kernel)" absent=
+        modules="$(modules_for -S "$kernel" <"$device/modalias")"
+        # If no alias leads to its present driver, or modprobe fails, the next kernel needs that very module.
+        if [ "$modules" = - ] && [ "$(modules_for <"$device/modalias")" = - ]; then
+            modules="$(basename "$(readlink -f "$device/driver/module")")"
+            modinfo -k "$kernel" "$modules" >/dev/null 2>&1 || modules=-
+        fi
         for module in $(modprobe -S "$kernel" --resolve-alias "$(cat "$device/modalias")" 2>/dev/null); do
             modinfo -k "$kernel" "$module" >/dev/null 2>&1 && absent= && break
             absent="$absent$module,"
         done
         id="$(cat "$device/vendor" "$device/device" 2>/dev/null | sed 's/^0x//' | paste -s -d : -)"
-        echo "${card##*/} ${id:-none} $(modules_for -S "$kernel" <"$device/modalias") ${absent:--}"
+        echo "${card##*/} ${id:-none} $modules ${absent:--}"
     done
 }
