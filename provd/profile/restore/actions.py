@@ -20,6 +20,7 @@ from provd.profile.restore.apt import install
 from provd.profile.restore.archive import Entry, Files, encode, pack, parents
 from provd.profile.restore.forecast import shown
 from provd.profile.restore.kernel import drivers
+from provd.profile.restore.kernel.drivers import Driver
 from provd.profile.restore.kernel.next_boot import keep_cards
 from provd.profile.restore.paths import Topic
 from provd.profile.restore.plan import BESIDE, Plan
@@ -173,34 +174,18 @@ async def restore_files(run: Run, plan: Plan) -> str:
     new = await read_settings(run, Detail.FILES)
     others = (Topic.SOURCES, Topic.INTERFACES, Topic.CARDS, Topic.NODE)
     files = _missing(plan, new, lambda path, topic: topic not in others and not _is_late(plan, path))
-    topics = {_topic(plan, path) for path in files if path.startswith("etc/")}
-    marks = [mark for mark, source in _BUILT_FROM.items() if any(map(source.fullmatch, files))]
-    marks += ["restart"] if topics.difference(_NO_RESTART) or "initramfs" in marks else []
-    marks += ["initramfs"] if topics & {Topic.KERNEL, Topic.STORAGE} else []
-    if marks:
+    if marks := _marks(plan, files):
         await run_script(run, _MARK, *marks)
     # A blacklist waits for the driver that takes the place of the kernel's own.
     wanted = plan.kept_drivers(new.release)
     blacklists = {path: one for path, one in files.items() if plan.needs_driver(path, wanted)}
-    empty = {path: plan.old.entries[path] for path in plan.empty_directories if path in plan.old.entries}
-    at_once = {path: one for path, one in files.items() if path not in blacklists}
-    await _write(run, plan, {**empty, **at_once})
-    wrong = await _different(run, at_once)
+    wrong = await _write_and_verify(run, plan, {path: files[path] for path in files.keys() - blacklists})
     unbuilt = await drivers.build(run, wanted)
     await _write(
         run, plan, {path: one for path, one in blacklists.items() if not plan.needs_driver(path, unbuilt)}
     )
-    disabled = plan.old.names("disabled") & compare.enabled_units(new.files)
-    # SDN starts its own instances of dnsmasq, and needs the port.
-    disabled = disabled if plan.has_additions else disabled & {"dnsmasq.service"}
-    await run_script(run, _ACTIVATE, *sorted(unit for unit in disabled if not _NEEDED_UNITS.match(unit)))
-    changes = [f"/{path}" for path in files]
-    arguments = drivers.without_blacklists(plan.kernel_arguments, unbuilt)
-    if not set(arguments) <= set(new.read("provd/cmdline").split()):
-        await run_script(run, scripts.KERNEL, *arguments)
-        changes.insert(0, "kernel arguments")
-    if plan.root_size and (grown := await run_script(run, _GROW_ROOT, str(int(plan.root_size * 1024)))):
-        changes.insert(0, grown)
+    await run_script(run, _ACTIVATE, *_units_to_disable(plan, new))
+    changes = [*await _restore_boot(run, plan, new, unbuilt), *(f"/{path}" for path in files)]
     if changes and (taken_back := await keep_cards(run)):
         raise ProfileFailed(taken_back)
     if unbuilt:
@@ -209,6 +194,32 @@ async def restore_files(run: Run, plan: Plan) -> str:
     if wrong:
         raise ProfileFailed(f"these files differ from what provd has written: {shown(wrong)}")
     return shown(changes)
+
+
+def _marks(plan: Plan, files: Files) -> Sequence[str]:
+    """What has to be built, or restarted, for these files to take effect."""
+    topics = {_topic(plan, path) for path in files if path.startswith("etc/")}
+    marks = [mark for mark, source in _BUILT_FROM.items() if any(map(source.fullmatch, files))]
+    marks += ["restart"] if topics.difference(_NO_RESTART) or "initramfs" in marks else []
+    return marks + (["initramfs"] if topics & {Topic.KERNEL, Topic.STORAGE} else [])
+
+
+def _units_to_disable(plan: Plan, new: Settings) -> Sequence[str]:
+    disabled = plan.old.names("disabled") & compare.enabled_units(new.files)
+    # SDN starts its own instances of dnsmasq, and needs the port.
+    disabled = disabled if plan.has_additions else disabled & {"dnsmasq.service"}
+    return sorted(unit for unit in disabled if not _NEEDED_UNITS.match(unit))
+
+
+async def _restore_boot(run: Run, plan: Plan, new: Settings, unbuilt: Sequence[Driver]) -> Sequence[str]:
+    """The kernel arguments, and the size of the root volume. Returns what it changed."""
+    changes, arguments = [], drivers.without_blacklists(plan.kernel_arguments, unbuilt)
+    if not set(arguments) <= set(new.read("provd/cmdline").split()):
+        await run_script(run, scripts.KERNEL, *arguments)
+        changes.append("kernel arguments")
+    if plan.root_size and (grown := await run_script(run, _GROW_ROOT, str(int(plan.root_size * 1024)))):
+        changes.insert(0, grown)
+    return changes
 
 
 async def restore_network(run: Run, plan: Plan) -> str:
@@ -310,8 +321,10 @@ async def _write(run: Run, plan: Plan, files: Files) -> None:
     await transfer.upload(run, {**directories, **files}, links)
 
 
-async def _different(run: Run, files: Files) -> Sequence[str]:
-    """A job that has come back may change them a moment later, so this cannot wait for the comparison."""
+async def _write_and_verify(run: Run, plan: Plan, files: Files) -> Sequence[str]:
+    """Returns those that differ. This cannot wait for the comparison: a restored job may change them."""
+    empty = {path: plan.old.entries[path] for path in plan.empty_directories if path in plan.old.entries}
+    await _write(run, plan, {**empty, **files})
     plain = {path: one for path, one in files.items() if not paths.is_package_link(path, one)}
     written = await transfer.fetch(run, plain)
-    return [f"/{path}" for path, one in plain.items() if not one.matches(written.get(path))]
+    return sorted(f"/{path}" for path, one in plain.items() if not one.matches(written.get(path)))
