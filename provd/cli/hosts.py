@@ -7,6 +7,7 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.edit_host import edit
 from provd.cli.errors import Blocked, Failed, WrongUse
+from provd.cli.members.files import deleted_files
 from provd.cli.members.forecast import print_forecast, restore_option, untested_option
 from provd.cli.operations import cancel_operation, finish
 from provd.cli.output import (
@@ -381,7 +382,8 @@ def remove(
     known = client.get(f"/api/hosts/{found['id']}/wipe")["disks"] if wipe else []
     disks = ", ".join(map(described, known)) or "the disks that you select when it has reported them"
     erasure = f", and erase {disks}" if wipe else ""
-    confirm(f"Remove {found['hostname']} from {where}{erasure}?", yes)
+    saved = "" if yes else deleted_files(client, found)
+    confirm(f"{saved}Remove {found['hostname']} from {where}{erasure}?", yes)
     body = {"cluster_password": password} if password else None
     query = {"cluster": cluster, "wipe": found["hostname"] if wipe else None}
     operation = client.request("DELETE", f"/api/hosts/{found['id']}", body, **query)

@@ -63,7 +63,7 @@ class SealedValues:
             return None
         return warning(
             "Snapshots",
-            f"These snapshots are damaged: {', '.join(names)}. A replacement uses the newest readable one.",
+            f"These snapshots are damaged: {', '.join(names)}. A replacement names what it cannot read.",
             advice="Check the disk of provd's machine, and run `provd host snapshots HOST --take`.",
         )
 

@@ -171,6 +171,8 @@ class Safeguards:
     """Its settings must have been saved."""
     archive_room: int = 0
     """So many bytes of its other files must have been archived."""
+    unarchived: frozenset[str] | None = None
+    """Only these paths may lack room in the archive. None: no archive was promised."""
     no_guests: bool = False
     """No guest may be lost, except those in `given_up`. False: the operator has given them all up."""
     given_up: frozenset[int] = frozenset()

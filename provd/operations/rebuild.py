@@ -9,7 +9,7 @@ from provd.absence.replication import jobs_of
 from provd.cluster.access import ClusterAccess
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.domain.checks import Result
-from provd.domain.cluster.renewal import MemberOptions
+from provd.domain.cluster.renewal import MemberOptions, Renewal
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import parse_disk
 from provd.domain.errors import Conflict, Invalid
@@ -24,6 +24,8 @@ from provd.domain.operations import (
     Safeguards,
 )
 from provd.domain.text.secrets import Secret
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
 from provd.images.installer_access import InstallerAccess
 from provd.operations.runner import Operations
 from provd.preflight.checks.ceph import runs_ceph
@@ -95,8 +97,13 @@ class RebuildStarter:
         facts = evolve(facts, accept_untested=request.accept_untested)
         return run_checks(facts), facts
 
-    async def start(self, host_id: HostId, request: RebuildRequest, by: str) -> Operation:
-        """Raises `BlockedByChecks`, `Invalid` for a wrong request, and `Conflict` if the host is busy."""
+    async def start(
+        self, host_id: HostId, request: RebuildRequest, by: str, unarchived: frozenset[str] | None = None
+    ) -> Operation:
+        """`unarchived`: earlier checks have promised to archive all other files.
+
+        Raises `BlockedByChecks`, `Invalid` for a wrong request, and `Conflict` if the host is busy.
+        """
         host = self.fleet.host(host_id)
         if request.force not in (None, host.hostname):
             raise Invalid(f"force must be the name of the host, {host.hostname}", "force")
@@ -113,6 +120,8 @@ class RebuildStarter:
             forced=request.force is not None and not unseen,
             override="Check again." if unseen else f"To rebuild it anyway, set force to {host.hostname!r}.",
         )
+        if unarchived is not None:
+            _require_archive(facts, unarchived)
         options = options_of(request, report, facts)
         operation = await self.operations.start(host_id, Kind.REBUILD, by, options)
         if request.cluster_password is not None:
@@ -122,8 +131,20 @@ class RebuildStarter:
     async def check_member(self, host_id: HostId, options: MemberOptions) -> tuple[PreflightReport, Facts]:
         return await self.check(host_id, _member_request(options))
 
-    async def start_member(self, host_id: HostId, by: str, options: MemberOptions) -> Operation:
-        return await self.start(host_id, _member_request(options), by)
+    async def start_member(self, host_id: HostId, by: str, options: Renewal) -> Operation:
+        [turn] = [one for one in options.turns if one.host_id == host_id]
+        return await self.start(host_id, _member_request(options), by, turn.unarchived)
+
+
+def _require_archive(facts: Facts, announced: frozenset[str]) -> None:
+    """The archives of the members before it may have filled provd's disk."""
+    now = facts.restoration.unarchived
+    if now is None or now - announced:
+        names = listed([one_line(f"/{path}") for path in sorted(now - announced)]) if now else "its files"
+        raise Conflict(
+            f"the archive of {facts.name} no longer has room for {names}. Make room on provd's disk, "
+            "or rebuild it by itself to accept the loss"
+        )
 
 
 def _member_request(options: MemberOptions) -> RebuildRequest:
@@ -163,13 +184,14 @@ def check_selection(host_ids: Sequence[HostId]) -> None:
 
 
 def _safeguards(facts: Facts, report: PreflightReport) -> Safeguards:
-    ceph, plan = runs_ceph(facts), facts.restoration.plan
+    ceph = runs_ceph(facts)
     return Safeguards(
         ceph=ceph,
         overridden=tuple(check.name for check in report.blockers),
         unread=tuple(check.name for check in report.blockers if check.result is Result.UNKNOWN),
         saved_settings=ceph or facts.restoration.needs_snapshot,
-        archive_room=plan.archive_room if plan is not None and facts.restoration.present is not None else 0,
+        archive_room=facts.restoration.archive_room,
+        unarchived=facts.restoration.unarchived,
         no_guests=True,
         given_up=frozenset(guest.vmid for guest in report.given_up),
     )

@@ -57,7 +57,7 @@ class MemberStarter(Protocol):
         self, host_id: HostId, options: MemberOptions
     ) -> tuple[PreflightReport, Facts]: ...
 
-    async def start_member(self, host_id: HostId, by: str, options: MemberOptions) -> Operation: ...
+    async def start_member(self, host_id: HostId, by: str, options: Renewal) -> Operation: ...
 
 
 @frozen(kw_only=True)
@@ -140,6 +140,7 @@ class ClusterRenewer:
                 accept_untested=request.accept_untested,
                 at=change.at,
                 kind=kind,
+                unarchived={report.host_id: facts.restoration.unarchived for report, facts in checked},
             )
             names = ", ".join(report.hostname for report, _ in checked)
             _note(change, Event.CLUSTER_RENEWAL_STARTED, f"{by} started {title_of(kind)}: {names}")

@@ -24,6 +24,7 @@ from provd.domain.errors import (
     StoreUnavailable,
 )
 from provd.domain.hosts import Host, HostId
+from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import State
 from provd.profile.old_system import OldSystem
 from provd.profile.restore.changes import changes, lost_essentials, with_machine
@@ -169,6 +170,8 @@ class RegularSnapshots:
                 unread = ["the one before cannot be read"]
                 continue
             found = await trio.to_thread.run_sync(changes, before, last.facts, system, facts)
+            if any(one.id > last.id and one.facts.restore is Restore.CLEAN for one in history):
+                return last, unread + found, []  # The operator has chosen that loss.
             return last, unread + found, await trio.to_thread.run_sync(lost_essentials, before, system)
         return None, unread or ["the first one"], []
 

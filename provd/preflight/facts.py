@@ -61,6 +61,15 @@ class Restoration:
     script_problem: str = ""
 
     @property
+    def archive_room(self) -> int:
+        return self.plan.archive_room if self.plan is not None and self.present is not None else 0
+
+    @property
+    def unarchived(self) -> frozenset[str] | None:
+        """The paths for which the archive has no room. None: there is no archive."""
+        return frozenset(self.forecast.unarchived) if self.archive_room and self.forecast else None
+
+    @property
     def needs_snapshot(self) -> bool:
         """Whether the operator was told that files of the running member come back."""
         return self.present is not None and self.restore is not Restore.CLEAN

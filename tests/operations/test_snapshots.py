@@ -18,6 +18,7 @@ from provd.preflight.replacement import checks
 from provd.preflight.replacement.facts import ReplaceRequest
 from provd.profile.restore.archive import Entry
 from provd.profile.restore.settings import Settings
+from provd.profile.restore.spool import CHUNK
 from provd.store import activity, operations
 from provd.store.cluster import snapshots
 from provd.store.database import now
@@ -146,8 +147,21 @@ async def test_a_replacement_passes_over_a_damaged_snapshot(member):
     facts = await parts.replace_starter.reader.collect(member.host.id, ReplaceRequest())
     assert facts.old.read("etc/hosts") == "one"
     check = checks.snapshot(facts)
-    assert (check.result, "in snapshot 2, a part" in check.message) == (Result.WARNING, True)
+    assert (check.result, "in snapshot 2, " in check.message) == (Result.WARNING, True)
     assert [one.damaged for one in member.history()] == [True, False]
+
+
+@pytest.mark.parametrize(("path", "is_used"), [("root/notes", True), ("etc/fstab", False)])
+async def test_a_damaged_addition_costs_only_itself(member, path, is_used):
+    """All snapshots share its content."""
+    parts = member.parts
+    member.files |= {path: "large" * CHUNK, "provd/source": "ssh", "provd/files": f"{5 * CHUNK} {path}\0"}
+    await member.take()
+    largest = "DELETE FROM chunks WHERE length(sealed) = (SELECT max(length(sealed)) FROM chunks)"
+    await parts.store.write(lambda db: db.execute(largest))
+    facts = await parts.replace_starter.reader.collect(member.host.id, ReplaceRequest())
+    assert (checks.snapshot(facts).blocks, member.history()[0].damaged) == (not is_used, True)
+    assert not is_used or "damaged (5 MiB): /root/notes" in checks.settings(facts).message
 
 
 async def test_an_online_member_is_read_once_and_again_after_an_operation(member):

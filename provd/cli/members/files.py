@@ -77,8 +77,10 @@ def files(
         found = client.get(api, path=wanted, source=source, limit=1)
         file = _download(client, api, found, to or ".", yes)
         if file is None:
+            _print_others(found)
             return
-        found, show = {"source": found["source"], "entry": found["entry"], "file": str(file)}, _print_saved
+        found = {key: found[key] for key in ("source", "entry", "others")} | {"file": str(file)}
+        show = _print_saved
     elif path is None and source is None:
         found, show = client.get(f"{api}/sources"), _print_sources
     else:
@@ -87,6 +89,17 @@ def files(
         print_json(found)
     else:
         show(found)
+
+
+def deleted_files(client: Client, host: Json) -> str:
+    """What goes with a host that is removed, as sentences before the question."""
+    saved = client.get(f"/api/hosts/{host['id']}/snapshots")
+    if saved["archives"]:
+        return (
+            "provd deletes its snapshots and the archives of its rebuilds, which may have the only copy of "
+            f"files of the old system: see `provd host files {host['hostname']}`. "
+        )
+    return "provd deletes its snapshots, which a replacement needs. " if saved["snapshots"] else ""
 
 
 def _origin(source: Json) -> str:
@@ -136,18 +149,20 @@ def _print_listing(found: Json) -> None:
     if found["next"]:
         click.echo(f"These are the first {len(rows)} names. The download and the page have all.", err=True)
     click.echo(f"From {_origin(found['source'])}. Add --download to save it.", err=True)
-    _print_scope(found)
+    _print_others(found)
 
 
 def _print_saved(found: Json) -> None:
     what = f"{found['entry']['path']} from {_origin(found['source'])}"
     click.echo(f"Saved {what} to {shlex.quote(found['file'])}", err=True)
-    _print_scope(found)
+    _print_others(found)
 
 
-def _print_scope(found: Json) -> None:
-    if found["entry"]["type"] == "folder" and found["source"]["kind"] == "archive":
-        click.echo("It has only what the rebuild did not restore. For settings: --from snapshot", err=True)
+def _print_others(found: Json) -> None:
+    for one in found["others"]:
+        entry, name = one["entry"], one["source"]["name"]
+        what = f"{entry['files']} files there" if entry["type"] == "folder" else "another version"
+        click.echo(f"{_origin(one['source'])} has {what} ({size(entry['size'])}): --from {name}", err=True)
 
 
 def _print_changes(found: Json) -> None:

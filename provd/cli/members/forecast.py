@@ -25,7 +25,7 @@ untested_option = click.option(
 _LISTS = (
     ("comes_back", "Comes back", "green"),
     ("changes", "Changes", "yellow"),
-    ("archived", "Is kept in the archive", "yellow"),
+    ("archived", "Is kept in the archive for 30 days, for download", "yellow"),
     ("lost", "Is lost", "red"),
 )
 

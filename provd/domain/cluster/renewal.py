@@ -66,6 +66,8 @@ class Turn:
     """Its last rebuild since the renewal started. None: it still waits."""
     failed_steps: tuple[str, ...] = ()
     """What failed without failing that rebuild. Empty once the operator has accepted it."""
+    unarchived: frozenset[str] | None = None
+    """As in `Safeguards`, by the checks at the start of the renewal."""
 
     @property
     def problem(self) -> str:

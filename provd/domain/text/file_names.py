@@ -19,4 +19,4 @@ def escaped(path: str) -> str:
 
 def unescaped(text: str) -> str:
     """The path without a slash at either end."""
-    return "/".join(filter(None, unquote(text, errors="surrogateescape").split("/")))
+    return "/".join(filter(None, unquote(text.strip(" "), errors="surrogateescape").split("/")))

@@ -9,11 +9,12 @@ from provd.domain.text import wording
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step
 from provd.profile.restore.inventory import to_archive
-from provd.profile.restore.stock import mount_points
+from provd.profile.restore.stock import apart_from_trees
+from provd.profile.saved.archives import outgrown
 from provd.store.cluster import snapshots
 
 ADVICE = (
-    "Repair that, and rebuild it again.",
+    "Repair that, and rebuild it again. Its checks list what fits into the archive.",
     "To rebuild it without these files, lower `proxmox.archive_limit`, or set it to 0.",
 )
 
@@ -42,12 +43,15 @@ async def _take(context: Context) -> Archive | None:
     if own is None or not own.has_archive:
         raise ProfileFailed("provd could not list them")
     plan = old_system.plan(context.host, await old_system.open(own), own.facts.restore, room)
-    paths = await trio.to_thread.run_sync(to_archive, plan)
-    if not paths:
+    wanted = await trio.to_thread.run_sync(to_archive, plan)
+    if (announced := context.safeguards.unarchived) is not None and wanted.unarchived - announced:
+        raise outgrown(wanted.unarchived - announced, room)
+    if not (wanted.promised or wanted.usual):
         return None
+    apart = await trio.to_thread.run_sync(apart_from_trees, plan.old)
     async with context.services.admin.open_node(context.node) as session:
         return await old_system.archives.take(
-            session, context.host, context.operation, paths, room, context.report, mount_points(plan.old)
+            session, context.host, context.operation, wanted, room, context.report, apart
         )
 
 

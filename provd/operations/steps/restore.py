@@ -7,6 +7,7 @@ import trio
 from attrs import evolve
 
 from provd.domain.activity import Event, Level
+from provd.domain.cluster.snapshot import Snapshot
 from provd.domain.errors import Incomplete, ProfileFailed
 from provd.domain.installation.restore import Restore
 from provd.operations.steps.context import Context
@@ -20,7 +21,7 @@ from provd.profile.restore.forecast import forecast, shown
 from provd.profile.restore.plan import Plan
 from provd.profile.restore.save import READ_SECONDS, Detail, read_settings
 from provd.profile.scripts import Run
-from provd.store.cluster import snapshots
+from provd.store.cluster import safeguards, snapshots
 from provd.store.host_changes import Change
 
 SETTLE_SECONDS = (2, 8, 20)
@@ -88,19 +89,34 @@ async def _compare(context: Context) -> str:
         listed = "; ".join(f"{kind}: {shown(names)}" for kind, names in found.items())
         result, level = f"the new system differs from the old one in {listed}", Level.WARNING
 
-    lists = await trio.to_thread.run_sync(forecast, evolve(plan, archive_room=0), release)
-    left = "; ".join(str(item) for item in lists.lost if not item.is_usual)
+    announced = await _announced(context, snapshot, plan, release)
 
     def write(change: Change) -> None:
         snapshots.set_missing(change.db, snapshot.id, json.dumps(found))
-        if left:
-            change.note(context.activity(Event.SETTINGS_MISSING, f"not restored, as announced: {left}"))
+        for line in announced:
+            change.note(context.activity(Event.SETTINGS_MISSING, line))
         change.note(context.activity(Event.SETTINGS_MISSING, result, level))
 
     await context.fleet.change(write)
     if found:
         raise Incomplete(result)
     return result
+
+
+async def _announced(context: Context, snapshot: Snapshot, plan: Plan, release: str) -> list[str]:
+    """What was not to come back. The archive is that of the operation that took the snapshot."""
+    taken_by, read = snapshot.operation_id, context.fleet.store.read
+    room = read(lambda db: safeguards.of(db, taken_by)).archive_room if taken_by is not None else 0
+    lists = await trio.to_thread.run_sync(forecast, evolve(plan, archive_room=room), release)
+    titles = {
+        f"not restored, but in the archive (`provd host files {context.host.hostname}`)": lists.archived,
+        "lost, as announced": lists.lost,
+    }
+    return [
+        f"{title}: {listed}"
+        for title, items in titles.items()
+        if (listed := "; ".join(str(item) for item in items if not item.is_usual))
+    ]
 
 
 async def _differences(context: Context, plan: Plan) -> tuple[Differences, str]:

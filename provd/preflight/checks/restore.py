@@ -2,6 +2,7 @@
 
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.installation.restore import Restore
+from provd.domain.text.wording import size
 from provd.preflight.checks import layout
 from provd.preflight.checks.network import kept_address
 from provd.preflight.facts import Facts
@@ -56,6 +57,9 @@ def settings(facts: Facts) -> Check | None:
     if found is None:
         return None
     advice = "Copy what you need to another disk."
+    if restoration.unarchived:
+        room = size(restoration.archive_room)
+        advice += f" The archive has {room}: raise `proxmox.archive_limit`, or make room on provd's disk."
     if not facts.credentials.ssh_key:
         advice += " provd restores more with credentials.cluster_ssh_key_file."
     elif restoration.plan is not None and restoration.restore is not Restore.EVERYTHING:
@@ -69,7 +73,7 @@ def settings(facts: Facts) -> Check | None:
             ("This will be lost", found.lost),
             ("This is only kept in the archive", found.archived),
         )
-        if (titles := "; ".join(item.title for item in items if not item.is_usual))
+        if (titles := "; ".join(dict.fromkeys(item.title for item in items if not item.is_usual)))
     ]
     if sentences:
         return warning("settings", " ".join(sentences), advice=advice)

@@ -25,6 +25,8 @@ MOST_SHOWN = 6
 
 LONGEST_NAME = 1000
 
+NO_ROOM = "for which the archive has no room"
+
 _TOO_WIDE = re.compile(r"[^/]+|usr/[^/]+|var/lib(/vz)?")
 """The name of such a directory would not tell what is in it."""
 _NO_LEFTOVER = re.compile(r"(?!lib|(proxmox|pve|linux)-(kernel|headers|image)-)")
@@ -59,6 +61,8 @@ class Forecast:
     changes: list[Item] = Factory(list)
     lost: list[Item] = Factory(list)
     archived: list[Item] = Factory(list)
+    unarchived: set[str] = Factory(set)
+    """The paths that are lost because the archive has no room for them."""
 
     def of(self, fate: Fate) -> list[Item]:
         return {Fate.BACK: self.comes_back, Fate.ARCHIVE: self.archived, Fate.LOST: self.lost}[fate]
@@ -174,7 +178,8 @@ def _things(found: Forecast, things: Iterable[tuple[str, Thing]]) -> None:
             for name in sorted(sizes, key=lambda name: (-(sizes[name] >> 20) * has_sizes, name))
         ]
         size = sum(sizes.values()) if has_sizes else None
-        found.of(thing.fate).append(Item(thing.title, tuple(names), size, thing.breaks, thing.is_usual))
+        title = f"{thing.title}, {NO_ROOM}" if thing.lacks_room else thing.title
+        found.of(thing.fate).append(Item(title, tuple(names), size, thing.breaks, thing.is_usual))
 
 
 def _by_directory(files: Mapping[str, Thing]) -> Mapping[str, Thing]:
@@ -197,6 +202,7 @@ def _by_directory(files: Mapping[str, Thing]) -> Mapping[str, Thing]:
 def _files(plan: Plan, release: str, found: Forecast) -> None:
     old, files = plan.old, inventory.files(plan, release)
     _things(found, ((f"/{path}", thing) for path, thing in sorted(_by_directory(files).items())))
+    found.unarchived.update(inventory.unarchived(files))
     obstacles = {path: plan.obstacle(path, release) for path in sorted(plan.topics)}
     _add(
         found.changes,

@@ -33,6 +33,18 @@ class Thing:
     """Every system has such things, and the new one gets its own."""
     breaks: bool = False
     """Guests depend on it, or it may be the only copy of their data."""
+    lacks_room: bool = False
+    """It is lost only because the archive is full."""
+
+
+@frozen(kw_only=True)
+class Selection:
+    """The paths for the archive, the most important first."""
+
+    promised: Sequence[str]
+    usual: Sequence[str]
+    """They get the room that is left."""
+    unarchived: frozenset[str]
 
 
 LARGE = 10 << 20
@@ -45,7 +57,7 @@ MOUNTED = "data that containers mount"
 COVERED = "files on the system disk that a mount hides"
 GUEST_DISKS = "disks of its guests, if they can move"
 
-_OWN = Thing("logs and state of the old installation", Fate.ARCHIVE, is_usual=True)
+_OWN = Thing("logs, temporary files and state of the old installation", Fate.ARCHIVE, is_usual=True)
 _CACHE = Thing("caches, keys of the cluster, and files that the new system creates", Fate.LOST, is_usual=True)
 _REPLICA = Thing("replicas, which replication sends again", Fate.LOST, is_usual=True)
 _UNUSED = Thing("disks that none of its guests uses", Fate.LOST)
@@ -56,7 +68,7 @@ _PLACES: Sequence[tuple[str, Thing]] = (
     (r".*/template/iso/.*", Thing("ISO images", Fate.LOST)),
     (r".*/template/cache/.*", Thing("container templates", Fate.LOST)),
     (
-        r"""(tmp|var/(tmp|cache|lib/(apt/lists|dpkg/info|dkms|lxcfs))|boot/(grub|efi|pve))/.*
+        r"""(var/(cache|lib/(apt/lists|dpkg/info|dkms|lxcfs))|boot/(grub|efi|pve))/.*
         | boot/(initrd\.img|vmlinuz)-.* | (vmlinuz|initrd\.img)(\.old)?
         | (.*/)?(\.cache|__pycache__|lost\+found)(/.*)?
         | etc/(alternatives|rc.\.d|apparmor\.d/cache)/.* | etc/ssl/certs/(ca-certificates\.crt|\w{8}\.\d)
@@ -66,7 +78,8 @@ _PLACES: Sequence[tuple[str, Thing]] = (
         _CACHE,
     ),
     (
-        r"""var/(log|spool/(postfix|pve))/.* | var/backups/(dpkg|apt|alternatives|passwd|group|g?shadow)\..*
+        r"""(tmp|var/(tmp|log|spool/(postfix|pve)))/.*
+        | var/backups/(dpkg|apt|alternatives|passwd|group|g?shadow)\..*
         | var/(run|lock|\.updated|spool/mail)
         | var/lib/(apt|dpkg|ucf|pam|systemd|pve-[\w-]+|chrony|rrdcached|postfix|nfs|misc|logrotate
             |smartmontools|grub|shim-signed|dhcp|dbus|lxc/\d+|ifupdown2|proxmox-first-boot|wtmpdb|lastlog|man-db
@@ -104,18 +117,25 @@ def files(plan: Plan, release: str) -> Mapping[str, Thing]:
         if room and found[path].size <= room:
             room = max(room - found[path].size, 1)
         else:
-            found[path] = evolve(found[path], fate=Fate.LOST)
+            found[path] = evolve(found[path], fate=Fate.LOST, lacks_room=plan.archive_room > 0)
     return found
 
 
-def to_archive(plan: Plan) -> Sequence[str]:
-    """The paths, the most important first. With room, also those that only another release would not get."""
+def unarchived(found: Mapping[str, Thing]) -> frozenset[str]:
+    """The paths of the owner's files for which the archive has no room."""
+    return frozenset(path for path, one in found.items() if one.lacks_room and not one.is_usual)
+
+
+def to_archive(plan: Plan) -> Selection:
+    """With room, it also has the files that only another release would not get."""
     same, other = files(plan, plan.old.release), files(plan, "")
-    more = [path for path in _in_order_of_worth(other) if same[path].fate is Fate.BACK]
     chosen = _in_order_of_worth(same)
-    return (
-        [*chosen, *more] if sum(same[path].size for path in (*chosen, *more)) <= plan.archive_room else chosen
-    )
+    promised = [path for path in chosen if not same[path].is_usual]
+    more = [path for path in _in_order_of_worth(other) if same[path].fate is Fate.BACK]
+    if sum(same[path].size for path in (*promised, *more)) <= plan.archive_room:
+        promised += more
+    usual = [path for path in chosen if same[path].is_usual]
+    return Selection(promised=promised, usual=usual, unarchived=unarchived(same))
 
 
 def _in_order_of_worth(found: Mapping[str, Thing]) -> Sequence[str]:
@@ -205,7 +225,7 @@ def _volume(plan: Plan, place: str, name: str) -> Thing | None:
 def covered(plan: Plan) -> Iterator[tuple[str, Thing]]:
     """The files beneath mount points. The archive cannot reach them."""
     for path, size in plan.old.sizes("covered").items():
-        is_cache = not size or _place(f"{path}/") is _CACHE
+        is_cache = not size or _place(f"{path}/") in (_CACHE, _OWN)
         yield f"/{path}/", evolve(_CACHE if is_cache else Thing(COVERED, Fate.LOST), size=size)
 
 

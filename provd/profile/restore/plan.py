@@ -25,6 +25,7 @@ BESIDE = ".dpkg-old"
 
 NOT_CHOSEN = "not chosen"
 TOO_LARGE = "over the size limits"
+DAMAGED = "whose saved copies are damaged"
 CONFIGURED = "replaced by the profile or the host's options"
 OLD_RELEASE = "for another release of Debian"
 NO_DRIVER = "because they block a driver whose replacement does not come back"
@@ -62,7 +63,8 @@ class Plan:
 
     @cached_property
     def skipped(self) -> Mapping[str, int]:
-        return self.old.sizes("skipped")
+        """The files whose content provd does not have."""
+        return {**self.old.sizes("skipped"), **self.old.sizes("damaged")}
 
     @cached_property
     def stock(self) -> Mapping[str, Found]:
@@ -190,7 +192,7 @@ class Plan:
         if self.is_clean or (is_addition and not self.has_additions):
             return NOT_CHOSEN
         if path in self.skipped:
-            return TOO_LARGE
+            return DAMAGED if path in self.old.sizes("damaged") else TOO_LARGE
         if self._is_configured(path) or (is_official and self._is_switched(path)):
             return CONFIGURED
         if is_source and self.old.source == "api" and not is_official:

@@ -14,10 +14,10 @@ from provd.domain.text.untrusted_json import one_line
 from provd.profile.restore import archive, interfaces, mounts, network, paths, transfer
 from provd.profile.restore.apt import packages
 from provd.profile.restore.apt.packages import Course
-from provd.profile.restore.archive import Entry, parents
+from provd.profile.restore.archive import parents
 from provd.profile.restore.kernel import drivers
 from provd.profile.restore.paths import Topic
-from provd.profile.restore.settings import Settings
+from provd.profile.restore.settings import Settings, listing
 from provd.profile.restore.stock import Kind, empty_directories, is_built_link, read_stock, stock
 from provd.profile.scripts import Run
 
@@ -72,10 +72,10 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
     requested: set[str] = set()
 
     async def fetch(*, additions: bool) -> None:
-        entries["provd/files"] = _listing({path: size for path, size in sizes.items() if not kept.has(path)})
+        entries["provd/files"] = listing({path: size for path, size in sizes.items() if not kept.has(path)})
         topics = await trio.to_thread.run_sync(paths.topics, Settings(entries))
         fitting = within_limits({path: sizes.get(path, 0) for path in topics}, topics)
-        entries["provd/skipped"] = _listing({path: sizes.get(path, 0) for path in topics.keys() - fitting})
+        entries["provd/skipped"] = listing({path: sizes.get(path, 0) for path in topics.keys() - fitting})
         wanted = {
             path
             for path in fitting - requested
@@ -106,7 +106,7 @@ async def read_settings(run: Run, detail: Detail = Detail.RUNNING) -> Settings:
         await fetch(additions=True)
     if detail is Detail.RUNNING:
         entries.update(await transfer.fetch(run, empty_directories(Settings(entries))))
-    entries["provd/files"] = _listing({path: size for path, size in sizes.items() if not kept.has(path)})
+    entries["provd/files"] = listing({path: size for path, size in sizes.items() if not kept.has(path)})
     # A file that was named through a linked directory comes back in a real one.
     directories = {parent for path in entries for parent in parents(path)}
     return Settings(
@@ -149,7 +149,3 @@ def within_limits(sizes: Mapping[str, int], topics: Mapping[str, Topic]) -> set[
             chosen.add(path)
             room -= sizes[path]
     return chosen
-
-
-def _listing(sizes: Mapping[str, int]) -> Entry:
-    return Entry.of("".join(f"{size} {path}\0" for path, size in sizes.items()))

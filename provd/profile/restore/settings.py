@@ -7,7 +7,7 @@ from functools import cached_property
 from attrs import field, frozen
 
 from provd.domain.cluster.snapshot import CephServices
-from provd.profile.restore.archive import Files
+from provd.profile.restore.archive import Entry, Files
 
 _NUMBER = re.compile(r"[0-9]{1,20}")
 
@@ -65,3 +65,8 @@ class Settings:
     def ceph(self) -> CephServices:
         release, *daemons = self.read("provd/ceph").split() or [""]
         return CephServices(release=release, daemons=tuple(daemons))
+
+
+def listing(sizes: Mapping[str, int]) -> Entry:
+    """What `Settings.sizes` reads."""
+    return Entry.of("".join(f"{size} {path}\0" for path, size in sizes.items()))

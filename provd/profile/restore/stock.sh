@@ -3,7 +3,7 @@
 # $1: the seconds for the data outside the system's directories; 0 leaves it out. $2: the packages that no source
 # offers. $3: lines with a depth and a directory, in which no sum is made above that depth, nor around it.
 # The others are patterns of directories that are not entered.
-# stock.py describes the records.
+# stock.py describes the records, and sets $large.
 
 seconds="$1" orphans="$2"
 export apart="$3"
@@ -38,7 +38,7 @@ walk_all() {
 
 find var/lib/dpkg/info \( -name '*.list' -o -name '*.md5sums' \) -printf '%C@ %p\n' >"$d/../infos" || exit
 : >"$d/../suspects"
-walk_all "$@" | awk -v work="$d/.." -v orphans="$orphans" -v whole="$seconds" '
+walk_all "$@" | awk -v work="$d/.." -v orphans="$orphans" -v whole="$seconds" -v large="$large" '
     function plain(path) {
         sub(/^\.?\//, "", path)
         return path ~ /^(s?bin|lib(32|64|x32)?)\// ? "usr/" path : path
@@ -66,7 +66,7 @@ walk_all "$@" | awk -v work="$d/.." -v orphans="$orphans" -v whole="$seconds" '
     function say(kind, size, links, package, path) { printf "%s %.0f %d %s %s%c", kind, size, links, package, path, 0 }
     function note(kind, size, links, package, path,    key) {
         if (parent(path) != last) last_tree = tree(last = parent(path))
-        key = last_tree == "" ? path : last_tree
+        key = last_tree == "" || size + 0 >= large + 0 ? path : last_tree
         if (!(key in count)) top[key] = parent(key)
         bytes[key] += size
         if (++count[key] > (key ~ /^(etc|root|home|usr)\// ? 5000 : 200)) full[key]

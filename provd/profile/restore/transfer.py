@@ -38,9 +38,16 @@ mkdir -p "$d" && cd "$r/" || exit
 """
 
 # Both leave $work/archive. DIRECTORY/. is a directory also if DIRECTORY is a link.
+# A file that changes during each of three reads is a log, which is taken as it is.
 _PACK_FACTS = 'tar -czf "$work/archive" -C "$work" provd || exit\n'
 _PACK_FILES = f"""{PACK}\
-pack cat --gzip --transform "s|/[.]$||S" 3>"$work/archive" || {{ rm -rf "$work"; exit 1; }}
+cat >"$work/names"
+names() {{ cat "$work/names"; }}
+for _ in 1 2 3; do
+    said="$(pack names --gzip --transform "s|/[.]$||S" 2>&1 3>"$work/archive")" \\
+        || {{ echo "$said" >&2; rm -rf "$work"; exit 1; }}
+    [ -n "$said" ] || break
+done
 """
 
 _SEND = f"""\

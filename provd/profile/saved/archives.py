@@ -1,6 +1,7 @@
 """Archives the files that a rebuild does not restore, and keeps them for some time."""
 
-from collections.abc import Awaitable, Callable, Iterable, Iterator, Sequence
+import re
+from collections.abc import Awaitable, Callable, Iterable, Iterator
 from datetime import datetime
 from functools import partial
 from hashlib import sha256
@@ -20,6 +21,7 @@ from provd.domain.operations import Operation
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.restore.archive import Entry, encode, members, parents, unreadable
+from provd.profile.restore.inventory import Selection
 from provd.profile.restore.stock import find_patterns
 from provd.profile.restore.transfer import PACK, READERS, Incoming
 from provd.profile.saved import trees
@@ -28,7 +30,7 @@ from provd.store import archives, content, hosts
 from provd.store.content import Reader, Writer
 from provd.store.database import Db, Store, now
 from provd.system.keys import Seal
-from provd.system.ssh import Session
+from provd.system.ssh import Completed, Session
 from provd.system.ssh_stream import OutputStream, open_stream
 
 RESERVE = 2 << 30
@@ -79,27 +81,29 @@ class Archives:
         session: Session,
         host: Host,
         operation: Operation,
-        paths: Sequence[str],
+        wanted: Selection,
         room: int,
         report: Report,
-        mount_points: Iterable[str] = (),
+        apart: Iterable[str] = (),
     ) -> Archive:
-        """One at a time. A tree ends at `mount_points`. `clean` deletes what an interrupted one leaves.
+        """One at a time. No tree includes the paths `apart`. `clean` deletes what an interrupted one leaves.
 
         Raises `ProfileFailed`, `SshFailed` and `StoreError`.
         """
-        chosen, command = _Chosen(room), shell(_SEND, "\n".join(find_patterns(mount_points)))
+        chosen = _Chosen(room, frozenset(path.rstrip("/") for path in wanted.promised))
+        command = shell(_SEND, "\n".join(find_patterns(apart)))
+        paths = encode("\0".join([*wanted.promised, *wanted.usual]))
         async with self._writing:
             with archives.open_archives(self.path) as store:
                 await content.sweep(store, self.seal, archives.trees)
-                async with open_stream(session, command, encode("\0".join(paths))) as stream:
+                async with open_stream(session, command, paths) as stream:
                     entries = chosen.of(Incoming(_Transfer(stream, report).receive))
                     writer = Writer(store, self.seal, self._require_space)
                     tree = await trio.to_thread.run_sync(trees.write, writer, entries, limiter=READERS)
                 await trio.to_thread.run_sync(self._verify, tree, chosen)
                 if chosen.without_room:
                     names = wording.listed([one_line(name) for name in chosen.without_room], 20)
-                    message = f"the files have outgrown the archive's {wording.size(room)}. Lost: {names}"
+                    message = f"the archive's {wording.size(room)} are full. Lost logs and state: {names}"
                     await report(Event.ARCHIVE_INCOMPLETE, message, Level.WARNING)
                 await store.write(
                     lambda db: archives.add(db, host, operation, tree, chosen.files, chosen.size, now())
@@ -147,6 +151,11 @@ class Archives:
             raise ContentDamaged("not all files were stored")
 
 
+def outgrown(paths: Iterable[str], room: int) -> ProfileFailed:
+    names = wording.listed([one_line(f"/{path}") for path in sorted(paths)])
+    return ProfileFailed(f"since the checks, {names} no longer fits into the archive of {wording.size(room)}")
+
+
 @define
 class _Transfer:
     """Reports the progress, and fails if the host does."""
@@ -154,6 +163,7 @@ class _Transfer:
     stream: OutputStream
     report: Report
     _received: int = 0
+    _has_ended: bool = False
     _reported_at: float = field(factory=trio.current_time)
 
     async def receive(self) -> bytes:
@@ -164,11 +174,21 @@ class _Transfer:
             )
         with trio.move_on_after(SILENT_SECONDS):
             piece = await self.stream.receive()
-            if not piece and (done := await self.stream.result()).exit_status != 0:
-                raise ProfileFailed(cause(done))
+            if not piece:
+                await self._finish(await self.stream.result())
             self._received += len(piece)
             return piece
         raise ProfileFailed(f"the host has sent nothing for {wording.duration(SILENT_SECONDS)}")
+
+    async def _finish(self, done: Completed) -> None:
+        if done.exit_status != 0:
+            raise ProfileFailed(cause(done))
+        changed = [f"/{one_line(name)}" for name in re.findall(r"(?m)^changed (.*)", done.stderr)]
+        if changed and not self._has_ended:
+            names = wording.listed(changed, 20)
+            message = f"these files changed while they were archived, so their copies may be broken: {names}"
+            await self.report(Event.ARCHIVE_INCOMPLETE, message, Level.WARNING)
+        self._has_ended = True
 
 
 @define
@@ -176,6 +196,7 @@ class _Chosen:
     """Chooses the members of an archive that have room, and counts them."""
 
     room: int
+    promised: frozenset[str]
     files: int = 0
     size: int = 0
     without_room: list[str] = field(factory=list)
@@ -187,6 +208,8 @@ class _Chosen:
                 raise unreadable(f"{path} is not in a directory")
             fits = self.size + size <= self.room
             skipped += 0 if fits else size
+            if (count >= MOST_ENTRIES or not fits) and not self.promised.isdisjoint((path, *parents(path))):
+                raise outgrown([path], self.room)
             if count >= MOST_ENTRIES or skipped > MOST_SKIPPED or len(self.without_room) >= MOST_NAMED:
                 self.without_room.insert(0, f"/{path} and all files after it")
                 return

@@ -1,18 +1,22 @@
 """Finds a path among the archives and snapshots of a host, and lists one level of it."""
 
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
+from fnmatch import fnmatchcase
 from typing import Literal
 
 from attrs import define, frozen
 
 from provd.domain.cluster.snapshot import Archive
-from provd.domain.errors import ContentDamaged, NotFound, OtherSealingKey, ProfileFailed
+from provd.domain.errors import ContentDamaged, NotFound, OtherSealingKey, ProfileFailed, StoreError
 from provd.domain.hosts import Host
 from provd.domain.text.file_names import escaped
 from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
 from provd.profile.restore.archive import Entry
 from provd.profile.saved.reading import Saved, SavedFiles
+
+MOST_SIMILAR = 5
 
 
 @define
@@ -76,7 +80,9 @@ def naming_damage(saved: Saved) -> Iterator[None]:
     except OtherSealingKey as exc:
         raise OtherSealingKey(f"{name_of(saved)} cannot be read: {exc}. Put that key back") from exc
     except (ContentDamaged, ProfileFailed) as exc:
-        message = f"{name_of(saved)} cannot be read: {exc}. Choose another archive or snapshot"
+        message = (
+            f"{name_of(saved)} cannot be read: {exc}. Download its other files, or choose another source"
+        )
         raise ContentDamaged(message) from exc
 
 
@@ -90,7 +96,39 @@ async def find(
         if listing.item.entry or listing.children or listing.has_more or listing.item.files:
             return listing
     where = name_of(among[0]) if len(among) == 1 else "the saved files"
-    raise NotFound(f"/{escaped(path)} is not in {where}")
+    similar = listed([f"/{escaped(one)}" for one in await _named_like(files, among, path)], MOST_SIMILAR)
+    raise NotFound(f"/{escaped(path)} is not in {where}" + (similar and f". These have its name: {similar}"))
+
+
+async def _named_like(files: SavedFiles, among: Sequence[Saved], path: str) -> Sequence[str]:
+    """The owner may not know the folder. The name can be a pattern."""
+    name, found = path.rpartition("/")[2], dict[str, None]()
+    for saved in _archives_and_newest(among):
+        async for batch in files.entries(saved):
+            found |= {one: None for one, _ in batch if fnmatchcase(one.rpartition("/")[2], name)}
+            if len(found) > MOST_SIMILAR:
+                return list(found)
+    return list(found)
+
+
+async def other_copies(files: SavedFiles, host: Host, shown: Listing) -> list[Listing]:
+    """The path in the other archives and in the newest snapshot, unless it is the same file there.
+
+    An archive has only a part of a folder, and a later rebuild archives what has taken the place of a file.
+    """
+    found = []
+    with suppress(StoreError):
+        for saved in _archives_and_newest(sources(files, host, None)):
+            if saved != shown.saved:
+                with suppress(StoreError, ProfileFailed):
+                    found.append(await _list(files, saved, shown.item.path, "", 0))
+    own = shown.item.file
+    return [one for one in found if one.item.files and (own is None or one.item.file != own)]
+
+
+def _archives_and_newest(among: Sequence[Saved]) -> Sequence[Saved]:
+    snapshots = [one for one in among if not isinstance(one, Archive)]
+    return [*(one for one in among if isinstance(one, Archive)), *snapshots[:1]]
 
 
 async def _list(files: SavedFiles, saved: Saved, path: str, after: str, limit: int) -> Listing:

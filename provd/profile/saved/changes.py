@@ -56,10 +56,15 @@ async def changes(
         return among[0] if name == name_of(among[0]) else (await find(files, among, path)).saved
 
     new = await chosen(source)
-    series = [new, await chosen(against)] if against else sources(files, host, kind_of(new))
-    if source == name_of(new):
-        series = series[series.index(new) :][:2]
-    versions = [await version(one) for one in series]
+    if against:
+        versions = [await version(one) for one in (new, await chosen(against))]
+    else:
+        among = sources(files, host, source if source == kind_of(new) else None)
+        among.sort(key=lambda one: one.taken_at, reverse=True)
+        if source == name_of(new):
+            versions = _comparable([await version(one) for one in among[among.index(new) :]], new)[:2]
+        else:
+            versions = _comparable([await version(one) for one in among], new)
     if all(one.entry is None or one.entry.is_directory for one in versions):
         raise NotFound(f"/{escaped(path)} is not a file in {name_of(new)}")
     if not (pairs := list(pairwise(versions))):
@@ -68,12 +73,25 @@ async def changes(
     return await trio.to_thread.run_sync(compare, path, older, newer)
 
 
+def _comparable(versions: Sequence[Version], chosen: Saved) -> list[Version]:
+    """That an archive lacks a file tells nothing. Snapshots do not cover all folders either."""
+    is_covered = any(one.entry and kind_of(one.saved) == "snapshot" for one in versions)
+    return [
+        one
+        for one in versions
+        if one.entry or one.saved == chosen or (is_covered and kind_of(one.saved) == "snapshot")
+    ]
+
+
 def compare(path: str, old: Version, new: Version) -> Changes:
     """Blocks."""
     before, after = old.entry or Entry(), new.entry or Entry()
     if old.entry and new.entry:
         was, now = _attributes(before), _attributes(after)
         found = [f"{name}: {was[name]} → {now[name]}" for name in was if was[name] != now[name]]
+    elif "archive" in (kind_of(old.saved), kind_of(new.saved)):
+        lacking = [f"{name_of(one.saved)} does not have this file" for one in (old, new) if not one.entry]
+        return Changes(new.saved, old.saved, lacking)
     else:
         found = ["added" if new.entry else "removed"] if old.entry or new.entry else []
     diff = ""

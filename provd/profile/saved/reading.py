@@ -8,7 +8,7 @@ import trio
 from attrs import frozen
 
 from provd.domain.cluster.snapshot import Archive, Snapshot
-from provd.domain.errors import NotFound
+from provd.domain.errors import ContentDamaged, NotFound
 from provd.domain.hosts import Host
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.restore.archive import Entry, as_tar, gathered, gzipped, is_below
@@ -77,6 +77,19 @@ class SavedFiles:
         entries = self._below(saved, folder)
         plain = as_tar(chain([await _first(entries, folder)], entries))
         return Threaded(gathered(gzipped(plain) if gzip else plain))
+
+    async def verify(self, saved: Saved, folder: str = "") -> None:
+        """Call it before a download, so that damage is an error and does not break that off."""
+
+        def read() -> None:
+            for path, entry in self._below(saved, folder):
+                try:
+                    for _ in entry.pieces():
+                        trio.from_thread.check_cancelled()
+                except ContentDamaged as exc:
+                    raise ContentDamaged(f"{exc}, in /{one_line(path)}") from exc
+
+        await trio.to_thread.run_sync(read)
 
     def _below(self, saved: Saved, folder: str) -> Iterator[tuple[str, Entry]]:
         found = (

@@ -9,8 +9,11 @@ from attrs import evolve, field, frozen
 
 from provd.domain.cluster.snapshot import Snapshot
 from provd.domain.errors import ContentDamaged, ProfileFailed, StoreError, StoreUnavailable
+from provd.domain.text.untrusted_json import one_line
+from provd.profile.restore import paths
 from provd.profile.restore.archive import Entry, in_order, unpack
-from provd.profile.restore.settings import Settings
+from provd.profile.restore.paths import Topic
+from provd.profile.restore.settings import Settings, listing
 from provd.profile.restore.spool import CHUNK, IN_MEMORY
 from provd.profile.saved import trees
 from provd.store import content
@@ -45,25 +48,45 @@ class SnapshotFiles:
             yield from in_order(unpack(self.seal.open(*files)))
 
     async def open(self, snapshot: Snapshot) -> Settings:
-        """Verifies all content. Raises `StoreError` and `ProfileFailed`."""
+        """Verifies all content. Additions that are damaged are left out, and listed in `provd/damaged`.
+
+        Snapshots share their content, so an older one would rarely have them.
+        Raises `StoreError` and `ProfileFailed`.
+        """
         try:
-            return await trio.to_thread.run_sync(self._load, snapshot)
-        except ContentDamaged as exc:
-            damage = exc
+            system = await trio.to_thread.run_sync(self._load, snapshot)
+        except ContentDamaged:
+            await self._note_damage(snapshot)
+            raise
+        if system.sizes("damaged"):
+            await self._note_damage(snapshot)
+        return system
+
+    async def _note_damage(self, snapshot: Snapshot) -> None:
         if snapshot.tree is not None and not snapshot.damaged:
             with suppress(StoreUnavailable):
                 await self.store.write(partial(content.set_damaged, tree=snapshot.tree, damaged=True))
-        raise damage
 
     def _load(self, snapshot: Snapshot) -> Settings:
-        files, room = dict(self.entries(snapshot)), IN_MEMORY
+        files, room, damaged = dict(self.entries(snapshot)), IN_MEMORY, {}
         for path, entry in sorted(files.items(), key=lambda item: item[1].size):
-            if entry.size <= min(CHUNK, room):
-                files[path], room = evolve(entry, content=entry.content), room - entry.size
-                continue
-            for _ in entry.pieces():
-                trio.from_thread.check_cancelled()
-        return Settings(files)
+            try:
+                if entry.size <= min(CHUNK, room):
+                    files[path], room = evolve(entry, content=entry.content), room - entry.size
+                    continue
+                for _ in entry.pieces():
+                    trio.from_thread.check_cancelled()
+            except ContentDamaged:
+                if path.startswith("provd/"):
+                    raise
+                damaged[path] = files.pop(path).size
+        if not damaged:
+            return Settings(files)
+        topics = paths.topics(system := Settings({**files, "provd/damaged": listing(damaged)}))
+        for path in damaged:
+            if topics.get(path, paths.topic_of(path)) not in (Topic.ADDITIONS, Topic.INSTALLATION):
+                raise ContentDamaged(f"the copy of /{one_line(path)} is damaged")
+        return system
 
     async def sweep(self) -> None:
         """Delete the content that no snapshot has."""

@@ -1,7 +1,8 @@
 """Renewals of the cluster: their hosts in order, each with its last rebuild since the renewal started."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
+from types import MappingProxyType
 
 from provd.domain.cluster.renewal import Renewal, Turn, Window
 from provd.domain.cluster.untested import Untested
@@ -10,6 +11,7 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind
 from provd.store import hosts, leftovers, operations, steps
+from provd.store.cluster import safeguards
 from provd.store.database import Db, moment, optional_moment, timestamp
 
 
@@ -25,6 +27,7 @@ def start(
     restore: Restore = Restore.ESSENTIALS,
     accept_untested: Sequence[Untested] = (),
     restart_hosts: bool = True,
+    unarchived: Mapping[HostId, frozenset[str] | None] = MappingProxyType({}),
 ) -> None:
     """Raises `Conflict` if there is an active one."""
     if (former := latest(db)) is not None and former.active:
@@ -47,9 +50,12 @@ def start(
         ),
     )
     db.executemany(
-        "INSERT INTO renewal_hosts (renewal_id, position, host_id, since_operation)"
-        " SELECT ?, ?, ?, coalesce(max(id), 0) FROM operations",
-        [(cursor.lastrowid, position, host_id) for position, host_id in enumerate(host_ids)],
+        "INSERT INTO renewal_hosts (renewal_id, position, host_id, unarchived, since_operation)"
+        " SELECT ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
+        [
+            (cursor.lastrowid, position, host_id, safeguards.to_json(unarchived.get(host_id)))
+            for position, host_id in enumerate(host_ids)
+        ],
     )
 
 
@@ -74,7 +80,7 @@ def latest(db: Db) -> Renewal | None:
 
 def _turns(db: Db, renewal_id: int, kind: Kind) -> list[Turn]:
     rows = db.execute(
-        """SELECT host_id, accepted_operation,
+        """SELECT host_id, accepted_operation, unarchived,
                   (SELECT max(id) FROM operations
                     WHERE host_id = one.host_id AND id > since_operation AND kind IN (?, ?)) AS operation_id
              FROM renewal_hosts AS one WHERE renewal_id = ? ORDER BY position""",
@@ -85,6 +91,7 @@ def _turns(db: Db, renewal_id: int, kind: Kind) -> list[Turn]:
             host_id=HostId(row["host_id"]),
             hostname=hosts.get(db, HostId(row["host_id"])).hostname,
             operation=operations.get(db, row["operation_id"]) if row["operation_id"] else None,
+            unarchived=safeguards.from_json(row["unarchived"]),
             failed_steps=()
             if row["operation_id"] in (None, row["accepted_operation"])
             else _failed_steps(db, row["host_id"], row["operation_id"]),

@@ -1,5 +1,6 @@
 """What must hold before the member of an operation leaves its cluster."""
 
+import json
 from collections.abc import Iterable
 
 from provd.domain.hosts import OperationId
@@ -13,8 +14,8 @@ def put(db: Db, operation_id: OperationId, wanted: Safeguards) -> None:
     flags = (wanted.ceph, wanted.saved_settings, wanted.no_guests)
     db.execute(
         "INSERT INTO safeguards (operation_id, ceph, saved_settings, no_guests, overridden, given_up, unread,"
-        " archive_room) VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
-        (operation_id, *flags, overridden, given_up, unread, wanted.archive_room),
+        " archive_room, unarchived) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        (operation_id, *flags, overridden, given_up, unread, wanted.archive_room, to_json(wanted.unarchived)),
     )
 
 
@@ -31,6 +32,7 @@ def of(db: Db, operation_id: OperationId) -> Safeguards:
         ceph=bool(row["ceph"]),
         saved_settings=bool(row["saved_settings"]),
         archive_room=row["archive_room"],
+        unarchived=from_json(row["unarchived"]),
         no_guests=bool(row["no_guests"]),
         overridden=tuple(row["overridden"].split()),
         given_up=frozenset(map(int, row["given_up"].split())),
@@ -47,3 +49,11 @@ def earlier_ceph_nodes(db: Db, operation_id: OperationId) -> list[str]:
         (operation_id,),
     )
     return [row["hostname"] for row in rows]
+
+
+def to_json(paths: frozenset[str] | None) -> str | None:
+    return None if paths is None else json.dumps(sorted(paths))
+
+
+def from_json(text: str | None) -> frozenset[str] | None:
+    return None if text is None else frozenset(json.loads(text))

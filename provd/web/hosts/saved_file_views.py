@@ -9,7 +9,7 @@ from provd.domain.cluster.snapshot import Archive
 from provd.domain.errors import StoreError
 from provd.domain.hosts import Host, OperationId
 from provd.domain.text.file_names import escaped, unescaped
-from provd.profile.saved.browsing import Item, find, kind_of, name_of, sources
+from provd.profile.saved.browsing import Item, find, kind_of, name_of, other_copies, sources
 from provd.profile.saved.changes import changes, owner_of
 from provd.profile.saved.reading import Saved, SavedFiles
 from provd.web.json_views import Time, rfc3339
@@ -56,12 +56,19 @@ class SavedFileView(TypedDict):
     link: str | None
 
 
+class OtherCopyView(TypedDict):
+    source: FileSourceView
+    entry: SavedFileView
+
+
 class SavedFileListing(TypedDict):
     source: FileSourceView
     entry: SavedFileView
     """The path itself."""
     entries: Sequence[SavedFileView]
     """Directly in the folder, by name."""
+    others: Sequence[OtherCopyView]
+    """The other archives and the newest snapshot, if they have the folder or another version of the file."""
     next: str | None
     """The path of the next page."""
 
@@ -124,7 +131,14 @@ async def listing_view(
     if found.has_more:
         query = {"source": name_of(found.saved), "path": entry["path"], "after": entries[-1]["name"]}
         following = f"/api/hosts/{host.id}/files?{urlencode(query)}&limit={limit}"
-    return {"source": source_view(found.saved), "entry": entry, "entries": entries, "next": following}
+    others = [] if after else await other_copies(files, host, found)
+    return {
+        "source": source_view(found.saved),
+        "entry": entry,
+        "entries": entries,
+        "others": [{"source": source_view(one.saved), "entry": file_view(one.item)} for one in others],
+        "next": following,
+    }
 
 
 async def changes_view(

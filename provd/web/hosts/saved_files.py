@@ -84,9 +84,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         found = await find(files, sources(files, host, source), unescaped(path))
         saved, item = found.saved, found.item
         name = re.sub(r"[^A-Za-z0-9.+-]", "_", item.path.rpartition("/")[2] or host.hostname)[-200:]
-        with naming_damage(saved):  # Damage is an error now, and does not break off the download.
-            async for _ in files.content(item.file) if item.file else await files.tar(saved, item.path):
-                pass
+        with naming_damage(saved):
+            await files.verify(saved, item.path)
         if item.file is None:
             return streamed(
                 await files.tar(saved, item.path, gzip=True), "application/gzip", f"{name}.tar.gz"

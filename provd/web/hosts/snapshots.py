@@ -10,6 +10,7 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.store.cluster import snapshots
 from provd.web.daemon_parts import Parts
+from provd.web.hosts.saved_file_views import FileSourceView, sources_view
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import Time, rfc3339
 
@@ -33,6 +34,8 @@ class SavedSnapshotView(TypedDict):
 class SavedSnapshotList(TypedDict):
     snapshots: Sequence[SavedSnapshotView]
     """Newest first."""
+    archives: Sequence[FileSourceView]
+    """Of its rebuilds, newest first."""
     checked_at: Time | None
     """When the host was last found to be as in its newest regular snapshot."""
     error: str | None
@@ -61,6 +64,7 @@ def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
             }
             for one in read(lambda db: snapshots.history(db, host.id))
         ],
+        "archives": [one for one in sources_view(parts.saved_files, host)["sources"] if one["expires_at"]],
         "checked_at": rfc3339(attempt.succeeded_at) if attempt and attempt.succeeded_at else None,
         "error": attempt.error or None if attempt else None,
         "paused": paused or (NO_KEY if parts.cluster_access.credentials.key is None else None),

@@ -69,7 +69,7 @@ def blueprint(parts: Parts) -> Blueprint:
         saved = read(lambda db: snapshots.taken_by(db, operation_id))
         if saved is None or not saved.has_archive:
             raise NotFound(f"operation {operation_id} saved no settings, or they were deleted since")
-        await parts.old_system.open(saved)  # Damage is an error now, and does not break off the download.
+        await parts.saved_files.verify(saved)
         name = f"{read(lambda db: operations.get(db, operation_id)).hostname}-{operation_id}.tar.gz"
         return streamed(await parts.saved_files.tar(saved, gzip=True), "application/gzip", name)
 

@@ -1,12 +1,14 @@
 """The renewal of a whole cluster: its members are rebuilt one at a time, and no guest stops."""
 
+import os
 from pathlib import Path
 
 import trio
 
 from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
-from endtoend.world import Json, World
+from endtoend.world import Json, World, open_world
 from timeouts import TIMEOUT
 
 RENEWAL = "/api/cluster/renewal"
@@ -50,3 +52,29 @@ async def test_three_members_are_renewed(tmp_path: Path) -> None:
         assert not any(moment.down for moment in world.cluster.history()[world.begun :])
         assert never_below_quorum(world)
         assert all(machine.wipes() for machine in machines)
+
+
+async def test_nothing_is_erased_that_has_outgrown_its_promised_archive(tmp_path):
+    async with open_world(tmp_path, members=2, trusted=True) as world:
+        world.configure(lambda document: document["proxmox"].update(archive_limit="1MiB"))
+        await world.start()
+        machine = world.member_machine(3)
+        host = await world.register_member(machine)
+        await world.power_on_member(machine)
+        data = machine.root / "srv/data"
+        write_file(data, "small")
+
+        with world.cluster.edit() as state:  # The renewal waits for this service.
+            state.guests.append(Guest(vmid=100, node="pve1", status="stopped"))
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve1", state="error"))
+        await world.call("POST", RENEWAL, {}, expect=202)
+        os.truncate(data, 2 << 20)
+        with world.cluster.edit() as state:
+            state.ha_resources.clear()
+        assert "no longer has room for /srv/data" in (await until(world, "paused"))["paused"]
+
+        os.truncate(data, 1)
+        rebuild = await world.rebuild(host)
+        os.truncate(data, 2 << 20)
+        assert "/srv/data no longer fits" in (await world.until_over(rebuild))["cause"]
+        assert machine.wipes() == 0

@@ -9,7 +9,8 @@ import pytest
 from provd.domain.errors import ProfileFailed
 from provd.domain.installation.profile import Profile, Repositories
 from provd.domain.installation.restore import Restore
-from provd.profile.restore import actions, inventory, network
+from provd.profile.restore import actions, inventory, network, stock, transfer
+from provd.profile.restore.forecast import NO_ROOM
 from provd.profile.restore.kernel import drivers
 from provd.profile.restore.kernel.next_boot import keep_cards
 from provd.profile.restore.save import read_settings
@@ -36,8 +37,30 @@ async def test_what_does_not_fit_into_the_archive_is_lost(old):
         "added or changed files": ("/etc/own.conf",),
         inventory.DATA: ("/opt/app/config",),
     }
-    assert names(found.lost) == {inventory.DATA: ("/srv/film",)}
-    assert inventory.to_archive(await old.plan(**choices))[:2] == ["etc/own.conf", "opt/app/config"]
+    assert names(found.lost) == {f"{inventory.DATA}, {NO_ROOM}": ("/srv/film",)}
+    wanted = inventory.to_archive(await old.plan(**choices))
+    assert (wanted.promised, wanted.unarchived) == (["etc/own.conf", "opt/app/config"], {"srv/film"})
+
+
+async def test_one_large_file_does_not_cost_its_directory(old):
+    for name in ("image", *range(300)):
+        old.add(f"opt/app/{name}", "x")
+    os.truncate(old.root / "opt/app/image", stock.LARGE)
+    old.add("var/tmp/thesis", "x")
+    plan = await old.plan(archive_room=1 << 20)
+    wanted = inventory.to_archive(plan)
+    assert (wanted.promised[0], wanted.unarchived) == ("opt/app/", {"opt/app/image"})
+    assert (stock.apart_from_trees(plan.old), "var/tmp/thesis" in wanted.usual) == (["opt/app/image"], True)
+
+
+async def test_a_file_that_changes_while_it_is_saved_is_read_again(old):
+    old.add("etc/own.conf", "whole")
+    old.program(
+        "tar",
+        'case "$*" in *--create*) mkdir "$PROVD_ROOT/run/once" 2>/dev/null && '
+        '{ echo "tar: etc/own.conf: file changed as we read it" >&2; exit 1; };; esac; /usr/bin/tar "$@"',
+    )
+    assert (await transfer.fetch(old.run, ["etc/own.conf"]))["etc/own.conf"].text == "whole"
 
 
 async def test_the_keys_of_the_cluster_are_listed_but_never_archived(old):
@@ -46,7 +69,11 @@ async def test_the_keys_of_the_cluster_are_listed_but_never_archived(old):
         old.add(path, "secret")
     plan = await old.plan(archive_room=1 << 30)
     assert {inventory.files(plan, "trixie")[path].fate for path in secrets} == {"lost"}
-    assert not secrets & {*inventory.to_archive(plan), *plan.old.entries}
+    assert not secrets & {
+        *inventory.to_archive(plan).promised,
+        *inventory.to_archive(plan).usual,
+        *plan.old.entries,
+    }
 
 
 async def test_a_large_directory_hides_nothing_that_guests_use(old):
@@ -77,7 +104,7 @@ async def test_a_large_directory_ends_at_another_file_system(old):
     for number in range(300):
         for directory in ("mail", "own"):
             old.add(f"srv/all/{directory}/{number}", "x")
-    paths = inventory.to_archive(await old.plan(archive_room=1 << 20))
+    paths = inventory.to_archive(await old.plan(archive_room=1 << 20)).promised
     assert [path for path in paths if path.startswith("srv")] == ["srv/all/mail/", "srv/all/own/"]
 
 

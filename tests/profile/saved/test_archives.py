@@ -13,6 +13,7 @@ from attrs import evolve
 from provd.domain.errors import ProfileFailed, StoreError
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
+from provd.profile.restore.inventory import Selection
 from provd.profile.restore.spool import CHUNK
 from provd.profile.saved import archives as module
 from provd.profile.saved.upkeep import Upkeep
@@ -40,11 +41,12 @@ class Member:
     async def report(self, event, message, level):
         self.reports.append(message)
 
-    async def take(self, *names, room=1 << 30, mounted=()):
-        paths, mounted = ([self.prefix + name for name in some] for some in (names, mounted))
+    async def take(self, *names, usual=(), room=1 << 30, apart=()):
+        promised, usual, apart = ([self.prefix + name for name in some] for some in (names, usual, apart))
+        wanted = Selection(promised=promised, usual=usual, unarchived=frozenset())
         async with self.sshd.connect() as session:
             return await self.archives.take(
-                session, self.host, self.operation, paths, room, self.report, mounted
+                session, self.host, self.operation, wanted, room, self.report, apart
             )
 
     async def entries(self, archive):
@@ -66,7 +68,7 @@ async def member(parts, sshd, tmp_path, monkeypatch):
 async def test_a_tree_ends_only_at_the_mount_points(member):
     for name in ("srv/a/file", "srv/a* [b]/file", "srv/own/file"):
         member.put(name, b"text")
-    taken = await member.take("srv/", "srv/own/", mounted=["srv/a* [b]", "srv/own"])
+    taken = await member.take("srv/", "srv/own/", apart=["srv/a* [b]", "srv/own"])
     assert sorted(await member.entries(taken)) == ["srv", "srv/a", "srv/a/file", "srv/own", "srv/own/file"]
     assert taken.files == 2
 
@@ -99,13 +101,56 @@ async def test_trees_and_single_files_are_archived(member, monkeypatch):
     assert member.reports[-1].startswith("archiving: 1")
 
 
-async def test_files_that_have_outgrown_the_room_are_named(member, monkeypatch):
+async def test_logs_that_have_outgrown_the_room_are_named(member, monkeypatch):
     for name, size in {"a": 60, "b": 60, "c": 40, "d": 1000, "e": 0}.items():
         member.put(name, bytes(size))
     monkeypatch.setattr(module, "MOST_SKIPPED", 1000)
-    taken = await member.take(*"abcde", room=100)
+    taken = await member.take("a", usual="bcde", room=100)
     assert list(await member.entries(taken)) == ["a", "c"]
-    assert member.reports[-1].endswith(f"Lost: {member.root}/d and all files after it, {member.root}/b")
+    assert member.reports[-1].endswith(f": {member.root}/d and all files after it, {member.root}/b")
+
+
+@pytest.mark.parametrize(("room", "entries"), [(100, 9), (200, 2)])
+async def test_a_promised_file_without_room_fails_the_archive(member, monkeypatch, room, entries):
+    monkeypatch.setattr(module, "MOST_ENTRIES", entries)
+    for name in ("a", "srv/b"):
+        member.put(name, bytes(60))
+    with pytest.raises(ProfileFailed, match="srv/b no longer fits"):
+        await member.take("a", "srv/", room=room)
+    assert member.archives.of(member.host) == []
+
+
+async def test_a_file_that_changes_while_it_is_read_is_named(member, monkeypatch):
+    """SSH buffers less than this file."""
+    monkeypatch.setattr(module, "PROGRESS_SECONDS", 0)
+    member.put("db", bytes(64 * CHUNK))
+
+    async def truncate(event, message, level):
+        member.reports.append(message)
+        if len(member.reports) == 4:
+            os.truncate(member.root / "db", 1)
+
+    member.report = truncate
+    await member.take("db")
+    assert member.reports[-1].endswith(f"may be broken: {member.root}/db")
+
+
+async def test_cleaning_waits_for_an_archive_that_is_being_written(member, monkeypatch, nursery):
+    monkeypatch.setattr(module, "PROGRESS_SECONDS", 0)
+    member.put("a", LARGE)
+
+    async def clean(*_):
+        nursery.start_soon(member.archives.clean, member.parts.store, now())
+
+    member.report = clean
+    assert (await member.entries(await member.take("a")))["a"].content == LARGE
+
+
+async def test_what_was_stored_is_verified(member, monkeypatch):
+    monkeypatch.setattr("provd.store.content.Reader.has", lambda *_: True)
+    member.put("a", b"text")
+    with pytest.raises(StoreError, match="is missing"):
+        await member.take("a")
 
 
 @pytest.mark.parametrize(

@@ -120,6 +120,27 @@ async def test_shows_the_last_change_or_that_of_chosen_versions(parts, host):
     await view(parts, "/changes", 404, path="/etc/none")
 
 
+async def test_an_archive_that_lacks_a_file_is_no_change(parts, host):
+    await add_archive(parts, host, {"srv/new": Entry()})
+    last = await view(parts, "/changes", path="/opt/app/config.yml")
+    assert (last["against"]["name"], last["source"]["name"]) == ("snapshot-3", "archive-1")
+    assert (await view(parts, "/changes", path="/opt/app/data/db"))["against"] is None
+    named = await view(parts, "/changes", path="/opt/app/data/db", against="snapshot-3")
+    assert (named["differences"], named["diff"]) == (["snapshot-3 does not have this file"], "")
+
+
+async def test_other_copies_and_places_are_named(parts, host, command):
+    await add_archive(parts, host, {"opt/app/config.yml": Entry.of("default")})
+    others = {
+        path: [one["source"]["name"] for one in (await view(parts, path=path))["others"]]
+        for path in ("/opt/app", "/opt/app/config.yml")
+    }
+    assert others == {"/opt/app": ["archive-1", "snapshot-3"], "/opt/app/config.yml": ["archive-1"]}
+    assert "has 3 files there" in (await command("/opt/app", "--download")).output
+    assert (await view(parts, status=404, path=" *.yml "))["detail"].endswith(": /opt/app/config.yml")
+    assert "the only copy" in Page(await html(parts, "/hosts/1")).text
+
+
 @pytest.mark.parametrize(
     ("content", "why"),
     [(b"\0", "binary"), (b"x" * (2 << 20), "larger"), (b"\n" * 30_000, "lines"), (b"slow", "too many")],
