@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 from provd.domain.checks import Check, impossible, ok, unknown, warning
 from provd.domain.cluster.updates import Updates
-from provd.domain.text.wording import size
+from provd.domain.text.wording import listed, size
 
 ESSENTIAL = ("proxmox-ve", "pve-manager", "pve-cluster")
 RELEASES = {
@@ -38,6 +38,13 @@ def _repositories(name: str, found: Updates) -> Check:
             "repositories",
             f"A repository of {name} fails: {errors}.",
             advice=f"{cause}Correct or disable it. {REPOSITORIES}",
+        )
+    if found.other_releases:
+        return warning(
+            "repositories",
+            f"{name} runs Debian {found.codename}, but has a repository for another release: "
+            f"{listed(found.other_releases)}.",
+            advice=f"Change it to {found.codename}, or its packages get no suitable updates. {REPOSITORIES}",
         )
     if not found.has_pve_repository:
         return warning(
@@ -108,4 +115,15 @@ def _space(name: str, found: Updates) -> Check:
                 f"{size(needed[place.filesystem])}.",
                 advice="Make room, for example with `apt-get clean` and `apt-get autoremove`.",
             )
+    # proxmox-boot-tool copies a new kernel before it removes an old one. These partitions are small, so the
+    # estimate is the running kernel and a quarter.
+    copies = kernels * (found.kernel_bytes * 5 // 4 or KERNEL_BYTES)
+    if full := next((one for one in found.boot_partitions if one.free < copies), None):
+        return impossible(
+            "disk space",
+            f"{name} has {size(full.free)} free on the boot partition {full.path}, but the update needs "
+            f"{size(copies)}.",
+            advice="Remove old kernels with `apt-get autoremove` or `apt-get purge`, then run "
+            "`proxmox-boot-tool refresh`.",
+        )
     return ok("disk space", f"{name} has room for the update.", f"{size(places[PACKAGES].free)} free")

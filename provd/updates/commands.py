@@ -7,6 +7,7 @@ from shlex import quote
 
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.roles import FUNCTIONS
+from provd.profile.restore.kernel.drivers import LOADER
 from provd.updates.ceiling import PINS
 
 NOT_STARTED = 3
@@ -29,7 +30,6 @@ digest() { grep -E '^(Inst|Remv) ' | cut -d ' ' -f 1-4 | sort | cksum | tr ' ' -
 """
 
 # Each line begins with the name of a fact. The last one proves that nothing is missing.
-# GRUB and proxmox-boot-tool start the highest version, unless one is pinned (proxmox-boot-tool(8)).
 _READ = """\
 say() { sed "s/^/$1 /"; }
 errors() { printf '%s\\n' "$2" | grep -E '^(E|Error): ' | say "$1"; echo "$1 apt-get failed"; }
@@ -51,14 +51,16 @@ else
 fi
 dpkg --audit 2>&1 | sed -n 's/^ \\([^ ][^ ]*\\).*/unfinished \\1/p'
 apt-get indextargets --no-release-info --format '$(COMPONENT)' | sort -u | say component
+apt-get indextargets --no-release-info --format '$(RELEASE) $(SITE)' | sort -u | say suite
+sed -n 's/^VERSION_CODENAME=/codename /p' "$r/etc/os-release" 2>/dev/null | tr -d '"'
 for path in /usr /var/cache/apt/archives /boot; do
     [ ! -d "$r$path" ] || stat -f -c "space $path %i %a %S" "$r$path"
 done
-kernel="$(cat "$r/proc/sys/kernel/osrelease")" || exit
+kernel="$(running_kernel)" || exit
 echo "kernel $kernel"
-cat "$r/etc/kernel/next-boot-pin" "$r/etc/kernel/proxmox-boot-pin" 2>/dev/null | head -n 1 | say pin
-ls "$r/boot" 2>/dev/null | sed -n "s/^vmlinuz-\\(.*-${kernel##*-}\\)\\$/\\1/p" \\
-    | sort -V | tail -n 1 | say newest
+boot_choice | cut -d ' ' -f 1,2 | say choice
+for uuid in $(boot_partitions); do on_partition "$uuid" stat -f -c "partition $uuid $uuid %a %S" .; done
+stat -L -c 'kernel_file %s' "$r/boot/vmlinuz-$kernel" "$r/boot/initrd.img-$kernel" 2>/dev/null
 [ ! -e "$r/run/reboot-required" ] && [ ! -e "$r/run/provd-restart-wanted" ] || echo restart
 ! runs_ceph || echo ceph
 echo end
@@ -149,7 +151,7 @@ echo end
 
 def read_command(*, refresh: bool, limited: bool = False) -> str:
     """Print what apt plans. `refresh`: download the package lists first. `limited`: obey the ceiling."""
-    return shell(_head(limited) + FUNCTIONS + _READ, "refresh" if refresh else "")
+    return shell(_head(limited) + FUNCTIONS + LOADER + _READ, "refresh" if refresh else "")
 
 
 def start_command(run: str, digest: str, *, needs_restart: bool, limited: bool = False) -> str:

@@ -14,6 +14,8 @@ from provd.system.ssh import Completed
 _INSTALLED = re.compile(r"Inst (\S+) (?:\[(\S+)\] )?\((\S+) ")
 _REMOVED = re.compile(r"Remv (\S+)(?: \[(\S+)\])?")
 _SIZE = r"([\d.,]+) ?([kMGTP]?)B"
+_SUITE = re.compile(r"(stretch|buster|bullseye|bookworm|trixie|forky|duke|sid)(?:[-/]\S*)? (\S+)")
+"""Names like `stable` do not count: most repositories of other vendors use them for all releases."""
 MOST_ERRORS = 5
 
 
@@ -35,7 +37,7 @@ def parse_updates(done: Completed) -> Updates:
         errors = ("apt-get has printed no complete plan",)
     if found["unfinished"]:
         errors += (one_line(f"dpkg has not finished {', '.join(found['unfinished'])}"),)
-    pin = "".join(found["pin"]).strip()
+    chosen, _, why = "".join(found["choice"]).partition(" ")
     return Updates(
         packages=packages,
         digest="".join(found["digest"]),
@@ -43,13 +45,17 @@ def parse_updates(done: Completed) -> Updates:
         download=_bytes(rf"Need to get {_SIZE}", sizes),
         growth=_bytes(rf"After this operation, {_SIZE} of additional", sizes),
         space=tuple(_space(found["space"])),
+        boot_partitions=tuple(_space(found["partition"])),
+        kernel_bytes=sum(int(count) for count in found["kernel_file"] if count.isdecimal()),
+        codename=one_line("".join(found["codename"])),
+        other_releases=tuple(_other_releases(found["suite"], "".join(found["codename"]))),
         repository_errors=_errors(found["repository_error"]),
         apt_errors=errors,
         is_unfinished=bool(found["unfinished"]),
         has_pve_repository=any(name.startswith("pve") for name in found["component"]),
         kernel=one_line("".join(found["kernel"])),
-        next_kernel=one_line(pin or "".join(found["newest"])),
-        kernel_pinned=bool(pin),
+        next_kernel=one_line(chosen.removeprefix("-")),
+        kernel_pinned=why not in ("", "newest"),
         restart_requested=bool(found["restart"]),
         ceph=bool(found["ceph"]),
     )
@@ -108,6 +114,11 @@ def _bytes(pattern: str, text: str) -> int:
         return 0
     unit: int = 1000 ** " kMGTP".index(found[2] or " ")
     return round(float(found[1].replace(",", "")) * unit)
+
+
+def _other_releases(lines: Sequence[str], codename: str) -> list[str]:
+    suites = (found for line in lines if (found := _SUITE.fullmatch(line)))
+    return sorted({one_line(f"{one[1]} ({one[2]})") for one in suites if codename not in ("", one[1])})
 
 
 def _space(lines: Sequence[str]) -> Iterator[Space]:

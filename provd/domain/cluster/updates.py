@@ -68,6 +68,14 @@ class Updates:
     growth: int = 0
     """Bytes."""
     space: tuple[Space, ...] = ()
+    boot_partitions: tuple[Space, ...] = ()
+    """Those of proxmox-boot-tool. The path is the UUID."""
+    kernel_bytes: int = 0
+    """The size of the running kernel with its initrd."""
+    codename: str = ""
+    """Of its release of Debian."""
+    other_releases: tuple[str, ...] = ()
+    """The repositories for another release, like `bookworm (http://download.proxmox.com/debian/pve)`."""
     repository_errors: tuple[str, ...] = ()
     apt_errors: tuple[str, ...] = ()
     """Why there is no plan, or why dpkg cannot follow it."""
@@ -79,6 +87,7 @@ class Updates:
     next_kernel: str = ""
     """The one that the next boot starts."""
     kernel_pinned: bool = False
+    """A pin or a setting of the boot loader chooses it, so a newer kernel would not start."""
     restart_requested: bool = False
     """By a package or by the host's profile."""
     ceph: bool = False

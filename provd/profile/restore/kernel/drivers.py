@@ -10,7 +10,8 @@ from provd.profile.restore.settings import Settings
 from provd.profile.restore.stock import Kind, stock
 from provd.profile.scripts import Run, run_script
 
-FUNCTIONS = files(__package__).joinpath("drivers.sh").read_text()
+LOADER = files(__package__).joinpath("loader.sh").read_text()
+FUNCTIONS = LOADER + files(__package__).joinpath("drivers.sh").read_text()
 
 _BUILD_OR_STAY = """\
 running="$1"

@@ -1,16 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# Functions for kernels, and for the drivers that DKMS builds. $r is the root directory.
-
-next_kernel() {
-    cat "$r/etc/kernel/proxmox-boot-pin" 2>/dev/null ||
-        find "$r/boot" -maxdepth 1 -name 'vmlinuz-*' -printf '%f\n' 2>/dev/null | sed 's/^vmlinuz-//' | sort -V | tail -n 1
-}
-
-# Without a terminal, proxmox-boot-tool does not write a pin to the boot partitions.
-pin_kernel() {
-    proxmox-boot-tool kernel pin "$1" >&2 </dev/null || return
-    [ ! -e "$r/etc/kernel/proxmox-boot-uuids" ] || proxmox-boot-tool refresh >&2 </dev/null
-}
+# Functions for the drivers of a kernel, and for those that DKMS builds. They need loader.sh.
 
 joined() { sort -u | paste -s -d , - | grep . || echo -; }
 
@@ -70,17 +59,21 @@ build_drivers() {
 # A line for each card with a link: its name, its PCI ID, the modules that the next kernel has for it, and those
 # that an `alias` names in their place although they do not exist.
 connected_cards() {
+    kernel=
     for device in "$r"/sys/class/net/*/device; do
         card="${device%/device}"
         [ -e "$device/driver/module" ] || continue
         grep -qsx up "$card/operstate" || continue
-        kernel="$(next_kernel)" absent=
+        kernel="${kernel:-$(next_kernel)}" absent=
         modules="$(modules_for -S "$kernel" <"$device/modalias")"
+        present="$(basename "$(readlink -f "$device/driver/module")")"
         # If no alias leads to its present driver, or modprobe fails, the next kernel needs that very module.
         if [ "$modules" = - ] && [ "$(modules_for <"$device/modalias")" = - ]; then
-            modules="$(basename "$(readlink -f "$device/driver/module")")"
+            modules="$present"
             modinfo -k "$kernel" "$modules" >/dev/null 2>&1 || modules=-
         fi
+        # Most kernels list no aliases for the drivers that are built in.
+        ! tr - _ 2>/dev/null <"$r/usr/lib/modules/$kernel/modules.builtin" | grep -qF "/$present.ko" || modules="$present"
         for module in $(modprobe -S "$kernel" --resolve-alias "$(cat "$device/modalias")" 2>/dev/null); do
             modinfo -k "$kernel" "$module" >/dev/null 2>&1 && absent= && break
             absent="$absent$module,"

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Sequence
+from typing import Self
 
 from attrs import frozen
 
@@ -38,6 +39,11 @@ class Card:
     absent: frozenset[str]
     """Those that an `alias` puts in their place, although that kernel does not have them."""
 
+    @classmethod
+    def from_row(cls, name: str, device: str, modules: str, absent: str) -> Self:
+        """From a line of `connected_cards`."""
+        return cls(name, device, drivers.module_names(modules), drivers.module_names(absent))
+
     def objections(self, settings: dict[str, str]) -> Sequence[str]:
         """The names of the texts that leave it without a driver."""
         blocked = {name: drivers.blacklisted(text) for name, text in settings.items()}
@@ -54,10 +60,7 @@ class Card:
 async def keep_cards(run: Run) -> str:
     """Take back what would cost a connected card its driver. Returns what it did. Raises `ProfileFailed`."""
     new = Settings(await transfer.read_facts(run, drivers.FUNCTIONS + _READ))
-    cards = [
-        Card(name, device, *map(drivers.module_names, lists))
-        for name, device, *lists in new.rows("provd/cards", 4)
-    ]
+    cards = [Card.from_row(*row) for row in new.rows("provd/cards", 4)]
     if not cards:
         return ""
     new, done = Settings({**new.entries, **await transfer.fetch(run, new.lines("provd/settings"))}), []
