@@ -1,0 +1,231 @@
+# shellcheck shell=sh disable=SC2154
+# Prints what acts only at the next boot. It changes nothing, and needs loader.sh and drivers.sh.
+#
+# Each line begins with the name of a fact. `unread` names what could not be read.
+
+export LC_ALL=C
+say() { sed "s/^/$1 /"; }
+active_lines() { cat "$@" 2>/dev/null | sed 's/^[[:space:]]*//; /^#/d; /^$/d'; }
+names_of_modules() { sed -n 's|:.*||; s|.*/||; s/\.ko\(\.[a-z]*\)\?$//p' | tr - _; }
+one_of() { printf '%s\n' "$2" | grep -qxF "$(echo "$1" | tr ', ' '\n')"; }
+module_of() { [ -e "$1/driver/module" ] && basename "$(readlink -f "$1/driver/module")"; }
+
+# The modules of the next kernel for the device in this directory.
+successors() { { cat "$1/modalias" 2>/dev/null || :; } | modules_for -S "$kernel" | tr - _; }
+
+# --- modules ---
+
+# For each loaded module that the next kernel lacks: its name, where it is from, and its users. Then its devices.
+lost_modules() {
+    [ -r "$r/proc/modules" ] || { echo "unread the loaded modules" && return; }
+    { printf '%s\n' "$available" | say has && cat "$r/proc/modules"; } |
+        awk '$1 == "has" { has[$2]; next } !($1 in has) { print $1, ($7 ~ /O/ ? "added" : "kernel"), $4 }' |
+        while read -r module origin users; do
+            # A module that has been renamed keeps its name as an alias.
+            ! one_of "$(echo "$module" | modules_for -S "$kernel" | tr - _)" "$available" || continue
+            awk -v type="$module" '$3 == type { exit 1 }' "$r/proc/mounts" 2>/dev/null
+            [ $? != 1 ] || one_of "$(echo "fs-$module" | modules_for -S "$kernel")" "$available" || echo "mounted $module"
+            echo "lost $module $origin $users"
+            for device in "$r/sys/module/$module"/drivers/*/*; do
+                [ -e "$device/driver" ] || continue
+                echo "device $module $(kind_of "$(readlink -f "$device")") $(successors "$device")"
+            done
+        done
+}
+
+kind_of() {
+    for place in "$r"/sys/class/block/* "$r"/sys/class/net/*; do
+        case "$(readlink -f "$place")" in "$1"/*) basename "${place%/*}" && return ;; esac
+    done
+    echo other
+}
+
+# --- the root ---
+
+root_devices() {
+    source="$(findmnt -nv -o SOURCE /)"
+    if [ "$1" = zfs ]; then
+        timeout 30 zpool list -vHP "${source%%/*}" | awk '$1 ~ /^\/dev\// && /ONLINE/ { print $1 }'
+    else
+        echo "$source"
+    fi
+}
+
+# Each line names modules of which the root needs one: the present one, and its successors.
+root_modules() {
+    type="$(findmnt -n -o FSTYPE /)"
+    layers="$(root_devices "$type" | xargs -r -n 1 lsblk -nrs -o KNAME,TYPE)"
+    [ -n "$type" ] && [ -n "$layers" ] || return
+    echo "$type,$(echo "fs-$type" | modules_for -S "$kernel")"
+    printf '%s\n' "$layers" | while read -r name layer; do
+        case "$layer" in
+            lvm) echo dm_mod ;;
+            crypt) echo dm_crypt ;;
+            raid[456]) echo raid456 ;;
+            raid*) echo "$layer" ;;
+        esac
+        device="$(readlink -f "$r/sys/class/block/$name")"
+        while [ "${device#*/sys/devices/}" != "$device" ]; do
+            ! module="$(module_of "$device")" || echo "$module,$(successors "$device")"
+            device="${device%/*}"
+        done
+    done
+}
+
+# What the root needs, and neither the kernel nor its initrd has.
+initrd() {
+    file="$r/boot/initrd.img-$kernel"
+    [ -s "$file" ] || { echo "initrd missing" && return; }
+    lister="$(command -v lsinitramfs || command -v lsinitrd)" || { echo "unread the initrd" && return; }
+    listing="$("$lister" "$file" 2>/dev/null)" || { echo "initrd damaged" && return; }
+    needed="$(root_modules)" || { echo "unread the devices of the root file system" && return; }
+    early="$({ printf '%s\n' "$listing" | awk '{ print $NF }' && cat "$modules/modules.builtin"; } | names_of_modules)"
+    for choices in $(printf '%s\n' "$needed" | sort -u); do
+        one_of "$choices" "$early" && continue
+        if one_of "$choices" "$available"; then echo "not_in_initrd ${choices%%,*}"; else echo "not_in_kernel ${choices%%,*}"; fi
+    done
+}
+
+# --- boot partitions ---
+
+# A copy that has run out of space is shorter.
+partition_state() {
+    for name in "vmlinuz-$kernel" "initrd.img-$kernel"; do
+        stat -c %s "$name" "EFI/proxmox/$kernel/$name" 2>/dev/null | grep -qx "$(stat -L -c %s "$r/boot/$name" 2>/dev/null)" ||
+            { echo incomplete && return; }
+    done
+    if [ "$(partition_choice | cut -d ' ' -f 1)" = "$kernel" ]; then echo sound; else echo outdated; fi
+}
+
+partitions() {
+    for uuid in $(boot_partitions); do
+        state=absent
+        [ ! -e "$r/dev/disk/by-uuid/$uuid" ] || state="$(on_partition "$uuid" partition_state)" || state=unreadable
+        echo "partition $uuid $state"
+    done
+}
+
+# --- volumes ---
+
+device_of() { case "$1" in /*) [ -e "$r$1" ] && echo "$r$1" ;; *) findfs "$(echo "$1" | tr -d '"')" 2>/dev/null ;; esac; }
+
+# The volumes in /etc/crypttab that ask for a passphrase, and whether the boot waits for it.
+locked_volumes() {
+    active_lines "$r/etc/crypttab" | while read -r name source key options; do
+        case ",$options," in
+            *keyscript=*decrypt_keyctl* | *,tpm2-pin=[yt1]*) ;;
+            *,keyscript=* | *,tpm2-device=*) continue ;;
+            *)
+                case "${key:-none}" in
+                    none | -) [ ! -e "$r/etc/cryptsetup-keys.d/$name.key" ] || continue ;;
+                    /dev/* | *:*) continue ;;
+                    *) [ ! -e "$r$key" ] || continue ;;
+                esac
+                ! cryptsetup luksDump "$(device_of "$source")" 2>/dev/null | grep -qE '^ +[0-9]+: (clevis|systemd-tpm2)$' || continue
+                ;;
+        esac
+        case ",$options," in
+            *,initramfs,*) echo "locked boot $name" ;;
+            *,noauto,* | *,nofail,*) [ ! -e "$r/dev/mapper/$name" ] || echo "locked later $name" ;;
+            *) echo "locked boot $name" ;;
+        esac
+    done
+}
+
+# The initrd asks only for the key of the root. Other datasets stay locked.
+locked_datasets() {
+    [ -e "$r/sys/module/zfs" ] || return 0
+    sets="$(timeout 60 zfs list -H -t filesystem,volume -o name,encryptionroot,keylocation,keystatus,latchset.clevis:jwe)" ||
+        { echo "unread the encryption of ZFS" && return; }
+    printf '%s\n' "$sets" | root="$(findmnt -nv -o SOURCE /)" awk -F '\t' '
+        $1 == ENVIRON["root"] { root = $2 }
+        $3 == "prompt" && $4 == "available" && $5 == "-" { locked[$1] }
+        END { for (name in locked) print "locked", (name == root ? "boot" : "later"), name }'
+}
+
+# A missing swap device or network share only delays the boot.
+absent_mounts() {
+    active_lines "$r/etc/fstab" | while read -r source target type options _; do
+        case "$target $type ,$options," in "/ "* | *" swap "* | *,nofail,* | *,noauto,* | *,_netdev,* | *,x-systemd.automount,*) continue ;; esac
+        case "$source" in
+            /dev/* | UUID=* | LABEL=* | PARTUUID=* | PARTLABEL=*)
+                device_of "$(printf %s "$source" | sed 's/\\040/ /g')" >/dev/null || printf 'absent %s %s\n' "$source" "$target"
+                ;;
+        esac
+    done
+}
+
+# --- the network ---
+
+# interfaces FILE DEPTH: its settings with those of the files that it includes. Commands can hold secrets.
+interfaces() {
+    [ "$2" -lt 5 ] || return 0
+    active_lines "$1" | while read -r key value; do
+        case "$key" in
+            source | source-directory)
+                case "$value" in /*) value="$r$value" ;; *) value="${1%/*}/$value" ;; esac
+                [ "$key" = source ] || value="$value/*"
+                for file in $value; do interfaces "$file" $(($2 + 1)); done
+                ;;
+            auto | allow-* | iface | address | gateway | bridge[-_]ports | bond[-_]slaves | vlan[-_]raw[-_]device)
+                printf '%s %s\n' "$key" "$value"
+                ;;
+        esac
+    done
+}
+
+network() {
+    file="$r/etc/network/interfaces"
+    [ -e "$file" ] || return 0
+    [ ! -e "$file.new" ] || [ "$(active_lines "$file")" = "$(active_lines "$file.new")" ] || echo interfaces_new
+    interfaces "$file" 0 | say interfaces
+    addresses="$(ip -o address)" || { echo "unread the addresses" && return; }
+    printf '%s\n' "$addresses" | awk '!/ dynamic / { sub(/\/.*/, "", $4); print "address", $4, $2 }'
+    active_lines "$r/etc/hosts" | awk -v name="$(first_line "$r/etc/hostname")" '
+        { sub(/#.*/, ""); for (i = 2; i <= NF; i++) if ($i == name || index($i, name ".") == 1) print "own", $1 }'
+    echo "${SSH_CONNECTION:-}" | awk 'NF == 4 { print "reached", $3 }'
+    ip -4 route show default 2>/dev/null | awk '$2 == "via" { print "gateway", $3, $5 }'
+    for port in "$r"/sys/class/net/*/brif/*; do
+        bridge="${port%/brif/*}" port="${port##*/}"
+        case "$port" in \* | tap* | veth* | fwpr* | fwln*) continue ;; esac
+        echo "port ${bridge##*/} $port $(ip link show dev "$port" 2>/dev/null | awk '$1 == "altname" { printf "%s ", $2 }')"
+    done
+}
+
+# What can keep a driver from its card, and the modules that are loaded by name in spite of a blacklist.
+module_settings() {
+    for file in "$r"/etc/modprobe.d/*.conf "$r"/usr/lib/modprobe.d/*.conf; do
+        case "$file" in "$r"/usr/*) [ ! -e "$r/etc/modprobe.d/${file##*/}" ] || continue ;; esac
+        active_lines "$file" | grep -E '^(blacklist|install|alias)|vfio' | name="${file#"$r"}" awk '{ print "setting", ENVIRON["name"] "\t" $0 }'
+    done
+    active_lines "$r/etc/modules" "$r"/etc/modules-load.d/*.conf "$r/etc/initramfs-tools/modules" | cut -d ' ' -f 1 | say loaded_by_name
+}
+
+next_system() {
+    modules="$r/usr/lib/modules/$kernel"
+    [ -e "$r/boot/vmlinuz-$kernel" ] || { echo kernel_missing && return; }
+    [ -e "$r/boot/vmlinuz-$running" ] || echo running_removed
+    partitions
+    [ -e "$modules/modules.dep" ] || { echo modules_missing && return; }
+    available="$(cat "$modules/modules.dep" "$modules/modules.builtin" 2>/dev/null | names_of_modules)"
+    lost_modules
+    initrd
+    module_settings
+    (connected_cards) | say card
+}
+
+running="$(running_kernel)" || exit
+echo "running $running"
+if [ -e "$r/run/systemd/container" ]; then
+    echo container
+else
+    choice="$(boot_choice)"
+    kernel="${choice%% *}"
+    printf 'choice %s\nconfigured %s\n' "$choice" "$(configured_choice)"
+    case "$kernel" in '') echo "unread the kernel of the next boot" ;; -) ;; *) next_system ;; esac
+    locked_volumes
+    locked_datasets
+    absent_mounts
+fi
+network
+echo end

@@ -1,0 +1,100 @@
+"""Compares /etc/network/interfaces with what runs for the management address."""
+
+from collections import defaultdict
+from collections.abc import Iterator, Mapping, Sequence
+from ipaddress import ip_interface
+
+from attrs import define, field
+
+_LOWER = ("bridge-ports", "bond-slaves", "vlan-raw-device")
+_PATTERNS = {"all", "regex", "glob"}
+"""With these words, ifupdown2 finds the ports itself."""
+
+
+@define
+class _Interfaces:
+    settings: defaultdict[str, defaultdict[str, list[str]]] = field(
+        factory=lambda: defaultdict(lambda: defaultdict(list))
+    )
+    """The words of each key of each interface. The key `iface` has its families and methods."""
+    started: set[str] = field(factory=set)
+
+    def below(self, *names: str) -> set[str]:
+        """These interfaces, and all that they are built on."""
+        found, pending = set(), list(names)
+        while pending:
+            if (name := pending.pop()) not in found:
+                found.add(name)
+                pending += [word for key in _LOWER for word in self.settings[name][key]]
+                pending.append(name.partition(".")[0])
+        return found
+
+    def holders(self, address: str) -> list[str]:
+        return [name for name, keys in self.settings.items() if address in map(_plain, keys["address"])]
+
+
+def differences(found: Mapping[str, Sequence[str]]) -> Iterator[str]:
+    """Each one completes the sentence `The file ...`. `found` has the facts of facts.sh."""
+    file = _parse(found["interfaces"])
+    for address, device in _management(found).items():
+        holders = file.holders(address)
+        if not holders and "dhcp" not in file.settings[device]["iface"]:
+            yield f"does not have the address {address} of {device}"
+        elif holders and not file.below(*file.started) & {*holders}:
+            yield f"has no line `auto {holders[0]}`"
+        elif holders:
+            yield from _other_ports(file, holders, device, found["port"])
+            yield from _other_gateway(file, holders, device, found["gateway"])
+
+
+def _management(found: Mapping[str, Sequence[str]]) -> dict[str, str]:
+    """The running addresses of its host name, or else the one that provd has reached, with devices."""
+    rows = (line.partition(" ") for line in found["address"])
+    running = {_plain(address): device for address, _, device in rows if device != "lo"}
+    own = {address: running[address] for address in map(_plain, found["own"]) if address in running}
+    # A VPN or a loopback address does not come from the file.
+    reached = (one for one in map(_plain, found["reached"]) if not one.startswith("127."))
+    return own or {
+        one: running[one] for one in reached if running.get(one, "").startswith(("vmbr", "bond", "e"))
+    }
+
+
+def _other_ports(
+    file: _Interfaces, holders: Sequence[str], device: str, ports: Sequence[str]
+) -> Iterator[str]:
+    bridges = file.below(device) | {device}
+    running = [words[1:] for words in map(str.split, ports) if words[0] in bridges]
+    wanted = file.below(*holders)
+    if running and not wanted & _PATTERNS and not any(wanted & {*names} for names in running):
+        yield f"does not connect {holders[0]} to {running[0][0]}"
+
+
+def _other_gateway(
+    file: _Interfaces, holders: Sequence[str], device: str, routes: Sequence[str]
+) -> Iterator[str]:
+    running = [
+        gateway for gateway, _, through in (line.partition(" ") for line in routes) if through == device
+    ]
+    wanted = [word for name in holders for word in file.settings[name]["gateway"] if "." in word]
+    if running and wanted and wanted[0] not in running:
+        yield f"has the gateway {wanted[0]} in place of {running[0]}"
+
+
+def _parse(lines: Sequence[str]) -> _Interfaces:
+    file, name = _Interfaces(), ""
+    for key, *words in filter(None, (line.partition("#")[0].split() for line in lines)):
+        if key == "auto" or key.startswith("allow-"):
+            file.started.update(words)
+            continue
+        if key == "iface" and words:
+            name, *words = words
+        file.settings[name][key.replace("_", "-")] += words
+    return file
+
+
+def _plain(address: str) -> str:
+    """Without its prefix length, and in the short form of IPv6."""
+    try:
+        return str(ip_interface(address).ip)
+    except ValueError:
+        return address
