@@ -5,6 +5,8 @@ authorized_keys into a link, then a `fully-up` script runs.
 """
 
 import os
+import re
+import shutil
 import subprocess
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
@@ -18,11 +20,14 @@ from deploy.lab.cluster import guests, network, services
 from deploy.lab.cluster.machine import Machine as PveRoot
 from deploy.lab.cluster.machine import stop_daemons
 from deploy.lab.cluster.systemctl import BOOTING
-from deploy.lab.machine import paramiko_server, sshd
-from deploy.lab.machine.packages import boot_kernel
+from deploy.lab.machine import kernels, paramiko_server, sshd
+from deploy.lab.machine.packages import boot_kernel, running_kernel
 from deploy.lab.machine.processes import kill_process_tree
 from deploy.lab.machine.programs import POWER
 from deploy.lab.machine.root_directory import FIRST_BOOT, FLAG
+
+TRIAL_UNIT = "etc/systemd/system/sysinit.target.wants/provd-boot-trial.service"
+TRIAL_SECONDS = 1
 
 
 @frozen(kw_only=True)
@@ -54,19 +59,55 @@ class InstalledSystem:
         """
         machine = PveRoot(self.root)
         boot_kernel(self.root)
+        defect = kernels.defect_of(self.root, running_kernel(self.root))
+        if defect is kernels.Defect.HANGS:
+            self.say(f"hangs in kernel {running_kernel(self.root)}")
+            await trio.sleep_forever()
+        kernels.clean_up_pin(self.root)
+        if defect is kernels.Defect.NO_NETWORK:
+            return await self._run_without_network()
         network.create_interfaces(machine)
         services.boot(machine)
+
+        async def start_services(nursery: trio.Nursery) -> None:
+            await self._run_trial()
+            await start_up(nursery)
+
         try:
             async with self.open_power() as power, trio.open_nursery() as nursery:
                 ssh_answers(await nursery.start(self.serve_ssh))
-                nursery.start_soon(start_up, nursery)
-                word = (await power.receive_some(64)).decode().split()[0]
-                self.say(f"was told to {word}")
+                nursery.start_soon(start_services, nursery)
+                word = await self._wait_for(power)
                 nursery.cancel_scope.cancel(reason=word)
         finally:
             stop_daemons(self.root)
             services.halt(machine)
         return word
+
+    async def _run_without_network(self) -> str:
+        self.say(f"has no network in kernel {running_kernel(self.root)}")
+        (self.root / kernels.NO_NETWORK).touch()
+        for carrier in self.root.glob("sys/class/net/*/carrier"):
+            shutil.rmtree(carrier.parent)
+        async with self.open_power() as power, trio.open_nursery() as nursery:
+            nursery.start_soon(self._run_trial)
+            word = await self._wait_for(power)
+            nursery.cancel_scope.cancel(reason=word)
+        return word
+
+    async def _wait_for(self, power: trio.lowlevel.FdStream) -> str:
+        word = (await power.receive_some(64)).decode().split()[0]
+        self.say(f"was told to {word}")
+        return word
+
+    async def _run_trial(self) -> None:
+        """Run provd's unit for the trial of a kernel, if it is enabled."""
+        try:
+            unit = (self.root / TRIAL_UNIT).read_text()
+        except FileNotFoundError:
+            return
+        [(shell, script, word)] = re.findall(r"(?m)^ExecStart=(\S+) (\S+) (\S+)$", unit)
+        await self.run(["env", f"PROVD_TRIAL_SECONDS={TRIAL_SECONDS}", shell, f"{self.root}{script}", word])
 
     async def serve_ssh(self, *, task_status: trio.TaskStatus[int] = trio.TASK_STATUS_IGNORED) -> None:
         """Run an SSH server until cancelled. Reports its pid, or 0 if it runs in this process."""

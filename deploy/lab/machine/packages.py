@@ -10,10 +10,11 @@ from collections.abc import Sequence
 from pathlib import Path
 
 from deploy.lab.cluster.versions import REPOSITORY, STATUS
+from deploy.lab.machine import kernels
 from deploy.lab.machine.root_directory import write_file
 
 OFFER = "var/lib/apt/offer"
-FIRST_KERNEL, NEW_KERNEL = "6.17.2-1-pve", "6.17.4-2-pve"
+FIRST_KERNEL, NEW_KERNEL = kernels.FIRST_KERNEL, kernels.NEW_KERNEL
 
 Change = tuple[str, str, str]
 """A package with its old and its new version. One of them is empty if it is added or removed."""
@@ -26,7 +27,7 @@ KERNEL: Sequence[Change] = (
 
 # Debian has all packages except those that begin with no-such-. While the file `hold` exists, dpkg runs.
 APT_GET = f"""\
-offer="$PROVD_ROOT/{OFFER}"
+{kernels.INSTALL_KERNEL}offer="$PROVD_ROOT/{OFFER}"
 plan() {{
     echo "Reading package lists..."
     set -- $(for verb in Inst Remv; do cat "$offer/plan" 2>/dev/null | grep -c "^$verb"; done)
@@ -64,7 +65,8 @@ case " $* " in
             case "$name" in
                 broken-*) echo "E: Sub-process /usr/bin/dpkg returned an error code (1)" >&2; exit 100;;
                 proxmox-kernel-*-signed)
-                    name="${{name%-signed}}"; : >"$PROVD_ROOT/boot/vmlinuz-${{name#*-kernel-}}";;
+                    name="${{name%-signed}}"; install_kernel "${{name#*-kernel-}}"
+                    [ ! -d "$PROVD_ROOT/dev/disk/by-uuid/{kernels.PARTITION}" ] || proxmox-boot-tool refresh;;
             esac
             new="${{rest#*(}}" paragraph="/^Package: $name\\$/,/^\\$/"
             [ ! -e "$status" ] || sed -i "$paragraph s/^Version: .*/Version: ${{new%% *}}/" "$status"
@@ -112,11 +114,11 @@ def lose_subscription(root: Path) -> None:
 
 
 def boot_kernel(root: Path) -> None:
-    """Start the newest kernel, with a new boot ID and without what the last boot left in /run."""
-    installed = [file.name.removeprefix("vmlinuz-") for file in root.glob("boot/vmlinuz-*")]
-    write_file(root / "proc/sys/kernel/osrelease", f"{max([FIRST_KERNEL, *installed])}\n")
+    """Start the chosen kernel, with a new boot ID and without what the last boot left in /run."""
+    write_file(root / "proc/sys/kernel/osrelease", f"{kernels.choose_kernel(root)}\n")
+    write_file(root / "proc/modules", "")
     write_file(root / "proc/sys/kernel/random/boot_id", f"{uuid.uuid4()}\n")
-    for name in ("reboot-required", "provd-restart-wanted", "dpkg-runs"):
+    for name in ("reboot-required", "provd-restart-wanted", "dpkg-runs", "no-network"):
         (root / "run" / name).unlink(missing_ok=True)
     for directory in root.glob("run/provd-update-*"):
         shutil.rmtree(directory)

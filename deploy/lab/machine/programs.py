@@ -6,6 +6,7 @@ Tests can check the calls, and scripts on a simulated machine cannot reboot or c
 from pathlib import Path
 from shlex import quote
 
+from deploy.lab.machine import kernels
 from deploy.lab.machine.packages import APT_GET
 from deploy.lab.machine.root_directory import write_file
 
@@ -14,7 +15,7 @@ POWER = "run/initctl"
 """A FIFO like that of sysvinit: the machine reads `reboot` or `poweroff` from it."""
 
 _SILENT = (
-    *("update-initramfs", "proxmox-boot-tool", "grub-install"),
+    *("update-initramfs", "grub-install"),
     *("modprobe", "rmmod", "sysctl", "hostnamectl", "timedatectl"),
     *("pvesm", "pvenode", "findfs", "mount", "umount", "swapon", "df", "ifquery", "lvs", "lvextend"),
     *("dkms", "ldconfig", "newaliases", "update-ca-certificates", "locale-gen", "systemd-hwdb", "apt-cache"),
@@ -37,7 +38,11 @@ for word; do
 done
 """
 _FINDMNT = """\
-case "$*" in *" FSTYPE /") grep -q root=ZFS= "$PROVD_ROOT/etc/kernel/cmdline" && echo zfs || echo ext4;; esac
+on_zfs() { grep -qs root=ZFS= "$PROVD_ROOT/etc/kernel/cmdline"; }
+case "$*" in
+    *" FSTYPE /") on_zfs && echo zfs || echo ext4;;
+    "-nv -o SOURCE /") on_zfs && echo rpool/ROOT/pve-1 || echo /dev/mapper/pve-root;;
+esac
 """
 _DPKG_QUERY = """\
 case "$*" in
@@ -51,6 +56,7 @@ exit 1
 """
 # The data disks of the machine, see `data_disks`. A pool that another system has used needs -f.
 _ZPOOL = """\
+[ "$*" != "list -vHP rpool" ] || exec printf '\\t/dev/root\\tONLINE\\n'
 cd "$PROVD_ROOT/../disks" 2>/dev/null || exit 0
 imported="$PROVD_ROOT/var/lib/zfs/imported"
 mkdir -p "$imported"
@@ -99,6 +105,7 @@ exit 0
 """
 _LSBLK = """\
 [ "$1" != --output-all ] || exit 0
+[ "$1" != -nrs ] || exec echo dm-1 lvm
 for last; do :; done
 slot="$(cat "$PROVD_ROOT/run/slots/${last#/dev/}")"
 disk="$PROVD_ROOT/../disks/$slot"
@@ -139,6 +146,7 @@ def install_programs(root: Path) -> None:
     }
     bodies |= dict.fromkeys(_MISSING, 'echo "sh: ${0##*/}: not found" >&2\nexit 127\n')
     bodies |= {"update-grub": _UPDATE_GRUB, "apt-get": APT_GET, "dpkg-query": _DPKG_QUERY}
+    bodies |= kernels.PROGRAMS
     bodies["findmnt"] = _FINDMNT
     bodies["efibootmgr"] = _EFIBOOTMGR
     bodies["udevadm"] = _UDEVADM
