@@ -59,7 +59,7 @@ done
 kernel="$(running_kernel)" || exit
 echo "kernel $kernel"
 boot_choice | cut -d ' ' -f 1,2 | say choice
-for uuid in $(boot_partitions); do on_partition "$uuid" stat -f -c "partition $uuid $uuid %a %S" .; done
+for uuid in $(boot_partitions); do on_partition "$uuid" stat -f -c "partition $uuid %i %a %S" .; done
 stat -L -c 'kernel_file %s' "$r/boot/vmlinuz-$kernel" "$r/boot/initrd.img-$kernel" 2>/dev/null
 [ ! -e "$r/run/reboot-required" ] && [ ! -e "$r/run/provd-restart-wanted" ] || echo restart
 ! runs_ceph || echo ceph

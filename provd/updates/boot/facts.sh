@@ -5,13 +5,13 @@
 
 export LC_ALL=C
 say() { sed "s/^/$1 /"; }
-active_lines() { cat "$@" 2>/dev/null | sed 's/^[[:space:]]*//; /^#/d; /^$/d'; }
+active_lines() { grep -hsv '^[[:space:]]*\(#\|$\)' "$@" | sed 's/^[[:space:]]*//'; }
 names_of_modules() { sed -n 's|:.*||; s|.*/||; s/\.ko\(\.[a-z]*\)\?$//p' | tr - _; }
 one_of() { printf '%s\n' "$2" | grep -qxF "$(echo "$1" | tr ', ' '\n')"; }
 module_of() { [ -e "$1/driver/module" ] && basename "$(readlink -f "$1/driver/module")"; }
 
 # The modules of the next kernel for the device in this directory.
-successors() { { cat "$1/modalias" 2>/dev/null || :; } | modules_for -S "$kernel" | tr - _; }
+successors() { { cat "$1/modalias" 2>/dev/null || :; } | modules_for -S "$kernel"; }
 
 # --- modules ---
 
@@ -22,7 +22,7 @@ lost_modules() {
         awk '$1 == "has" { has[$2]; next } !($1 in has) { print $1, ($7 ~ /O/ ? "added" : "kernel"), $4 }' |
         while read -r module origin users; do
             # A module that has been renamed keeps its name as an alias.
-            ! one_of "$(echo "$module" | modules_for -S "$kernel" | tr - _)" "$available" || continue
+            ! one_of "$(echo "$module" | modules_for -S "$kernel")" "$available" || continue
             awk -v type="$module" '$3 == type { exit 1 }' "$r/proc/mounts" 2>/dev/null
             [ $? != 1 ] || one_of "$(echo "fs-$module" | modules_for -S "$kernel")" "$available" || echo "mounted $module"
             echo "lost $module $origin $users"

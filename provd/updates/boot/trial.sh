@@ -126,7 +126,12 @@ gateways() { for family in -4 -6; do ip "$family" route show default; done 2>/de
 # A host that drops the ping still answers ARP or neighbor discovery. The kernel confirms a stale entry only after
 # a delay, so it can take several calls.
 answers() {
-    { has ping && ping -n -q -c 1 -W 1 "$1" >/dev/null 2>&1; } || ip neighbour show "${1%\%*}" 2>/dev/null | grep -qw REACHABLE
+    if has ping; then
+        ! ping -n -q -c 1 -W 1 "$1" >/dev/null 2>&1 || return 0
+    elif has bash; then
+        bash -c 'echo >"/dev/udp/$1/9"' bash "$1" 2>/dev/null && sleep 1
+    fi
+    ip neighbour show "${1%\%*}" 2>/dev/null | grep -qw REACHABLE
 }
 
 # A router that is a guest of this node starts only after the trial.
@@ -191,8 +196,9 @@ notice_boot() {
         elif [ ! -e "$d/journal" ]; then
             put journal "$(echo "The node was restarted or lost power before it had a network." && errors_of "$(get boot)")"
         fi
+        clear_one_shot
         # Somebody may have chosen the old kernel at the console.
-        [ "$(next_kernel)" = "$(get old)" ] || choose_old || fail "could not pin the kernel $(get old)"
+        [ "$(next_kernel)" != "$(get new)" ] || choose_old || fail "could not pin the kernel $(get old)"
         put state fell_back
     fi
 }
@@ -226,7 +232,6 @@ ConditionPathExists=${d#"$r"}/state
 
 [Service]
 Type=oneshot
-RemainAfterExit=yes
 ExecStart=/bin/sh ${d#"$r"}/script watch
 END
         ln -sfn "../$unit" "$units/sysinit.target.wants/$unit" && sync "$units/$unit" "$units" "$units/sysinit.target.wants"

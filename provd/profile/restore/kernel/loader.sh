@@ -75,7 +75,7 @@ systemd_choice() {
         for entry in $entries; do
             # shellcheck disable=SC2254 # It is a pattern.
             case "$entry" in $pattern | $pattern.conf) ;; *) continue ;; esac
-            case "$why $pattern" in "default "*[!0-9.-]\* | "default *") why=newest ;; esac
+            case "$why $pattern" in *[0-9]*) ;; default*\*) why=newest ;; esac
             awk -v why="$why" '
                 $1 == "linux" && sub(/.*\/vmlinuz-/, "", $2) { kernel = $2 }
                 $1 == "version" { version = $2 }
