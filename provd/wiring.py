@@ -75,7 +75,7 @@ from provd.operations.replace import ReplaceStarter
 from provd.operations.runner import open_operations
 from provd.operations.sequence import Sequencer
 from provd.operations.snapshots import RegularSnapshots
-from provd.operations.start_update import UpdateStarter
+from provd.operations.start_update import RestartStarter, UpdateStarter
 from provd.operations.start_wipe import WipeStarter
 from provd.operations.steps.context import Services
 from provd.operations.wipe import DiskWipe
@@ -233,6 +233,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 installer_access=installer_access,
             )
             update_starter = UpdateStarter(member_checks, operations)
+            restart_starter = RestartStarter(member_checks, operations)
             tool_access = ToolAccess(config.server.image_url, image_jobs.library.tools, store, seal)
             tool_starter = ToolStarter(fleet, tool_access, power)
             decommission_starter = DecommissionStarter(
@@ -292,6 +293,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 sequencer=sequencer,
                 rebuild_starter=rebuild_starter,
                 update_starter=update_starter,
+                restart_starter=restart_starter,
                 pending_updates=pending_updates,
                 ready_marker=ReadyMarker(access=access, fleet=fleet, survey=connection.survey),
                 cluster_creator=creator,
@@ -312,7 +314,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 ),
                 cluster_renewer=ClusterRenewer(
                     fleet=fleet,
-                    starters={Kind.REBUILD: rebuild_starter, Kind.UPDATE: update_starter},
+                    starters={Kind.REBUILD: rebuild_starter, Kind.UPDATE: update_starter, Kind.RESTART: restart_starter},
+                    download=pending_updates.download,
                     passwords=passwords,
                     protection=protection,
                     survey=connection.survey,

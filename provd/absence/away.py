@@ -8,10 +8,10 @@ from attrs import frozen
 from provd.domain.hosts import OperationId
 from provd.domain.operations import Kind, Operation
 from provd.store import operations, steps
-from provd.store.cluster import departures, maintenance, safeguards
+from provd.store.cluster import departures, maintenance, safeguards, updates
 from provd.store.database import Db, now
 
-ONE_AT_A_TIME = (Kind.UPDATE, Kind.MAINTENANCE, Kind.RETURN)
+ONE_AT_A_TIME = (Kind.UPDATE, Kind.RESTART, Kind.MAINTENANCE, Kind.RETURN)
 """Two members that are emptied at once would move their guests to each other."""
 
 WAITS_FOR_CEPH = "hold_ceph"
@@ -35,6 +35,8 @@ class Away:
     """provd has put them into HA maintenance, and moves no guests to them."""
     reopened: frozenset[str] = frozenset()
     """provd has just ended their HA maintenance."""
+    outdated: frozenset[str] = frozenset()
+    """They have pending updates, so guests rather move to others."""
 
     @classmethod
     def read(cls, db: Db, *, except_for: OperationId | None = None) -> "Away":
@@ -44,6 +46,7 @@ class Away:
             in_maintenance=maintenance.may_be_off(db),
             closed=maintenance.closed(db),
             reopened=maintenance.ended_since(db, now() - HA_FOLLOWS_WITHIN),
+            outdated=updates.outdated(db),
         )
 
     def __or__(self, later: "Away") -> "Away":
@@ -54,6 +57,7 @@ class Away:
             in_maintenance=later.in_maintenance,
             closed=later.closed,
             reopened=self.reopened | later.reopened | (self.closed - later.closed),
+            outdated=later.outdated,
         )
 
     def emptied_by_operator(self, ha_maintenance: Collection[str]) -> frozenset[str]:

@@ -15,9 +15,11 @@ Condition = Callable[[Absence, AbsenceFacts], Check | None]
 CONDITIONS: tuple[Condition, ...] = (
     quorum.maintenance,
     quorum.quorum,
+    quorum.without_quorum,
     quorum.qdevice,
     guests.guests,
     guests.stopped_guests,
+    guests.shut_down_guests,
     guests.ha,
     storage.storage,
     storage.shares,

@@ -8,6 +8,7 @@ from attrs import Factory, frozen
 
 from provd.absence.away import Away, without
 from provd.absence.replies import NodeView, Votes
+from provd.cluster.status.fencing import Fencing
 from provd.cluster.status.guest_config import GuestConfig
 from provd.domain.checks import Check, unknown
 from provd.domain.cluster.cluster import Cluster, Guest, Node, Survey
@@ -34,6 +35,8 @@ class Absence:
     purpose: Purpose
     guests: Guests = Guests.STAY
     """What provd does with its guests first."""
+    shuts_down: bool = False
+    """Running guests that cannot move are shut down, and start again after the restart."""
     keep_entry: bool = False
     """It leaves the cluster, but its vote stays expected."""
     erases: bool = False
@@ -98,6 +101,8 @@ class AbsenceFacts:
     """Of all guests in the cluster. None: there is no SSH key."""
     views: Mapping[str, NodeView | str] = MappingProxyType({})
     """By node: of this one if it runs, and of those whose guests use directories."""
+    fencing: Fencing | str | None = None
+    """Only read for a restart."""
     ceph: CephAnswer | None = None
     """None: it was not asked, because the member does not run Ceph or did not answer."""
 

@@ -20,13 +20,14 @@ from provd.cluster.operation_context import OperationContext
 from provd.cluster.status.survey import read_ha_maintenance
 from provd.domain.activity import Event
 from provd.domain.checks import Check
+from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.placement import Placement, Refusals
 from provd.domain.cluster.quorum import quorum_without
 from provd.domain.errors import ClusterFailed, DeadlinePassed
 from provd.domain.operations import Guests, Kind, Operation
 from provd.domain.text.wording import duration, listed
 from provd.store import leftovers
-from provd.store.cluster import safeguards
+from provd.store.cluster import safeguards, updates
 from provd.store.database import Db
 from provd.store.host_changes import Change
 from provd.store.machines import disk_selections, wipes
@@ -42,6 +43,7 @@ MIGRATION_SECONDS = 2 * 3600.0
 
 PURPOSES = {
     Kind.UPDATE: Purpose.RESTART,
+    Kind.RESTART: Purpose.RESTART,
     Kind.MAINTENANCE: Purpose.MAINTENANCE,
     Kind.REBUILD: Purpose.REBUILD,
     Kind.DECOMMISSION: Purpose.REMOVAL,
@@ -57,6 +59,7 @@ def absence_of(context: OperationContext) -> Absence:
     absence = Absence(
         purpose=purpose,
         guests=departure.guests,
+        shuts_down=read(lambda db: updates.progress(db, context.operation.id)).shut_down_guests,
         keep_entry=departure.keep_entry,
         erases=purpose is Purpose.REBUILD
         or read(lambda db: wipes.find(db, context.operation.id)) is not None,
@@ -217,6 +220,16 @@ class Gate:
                 await context.report(event, reason)
             await pauses.wait()
 
+    async def guests_to_shut_down(self, context: OperationContext) -> Sequence[Guest]:
+        """Before any guest has moved. Raises `ClusterFailed`."""
+        absence, departure = absence_of(context), context.departure
+        if departure is not None and not departure.drain:
+            absence = evolve(absence, guests=Guests.STAY)
+        facts = await self._patient_reader.add_to(await self._survey(context), absence)
+        if (check := guests(absence, facts)) is not None and check.blocks:
+            raise ClusterFailed(check.message, evidence=[check.evidence], advice=[check.advice])
+        return plan_guests(absence, facts).shut_down
+
     async def may_be_off(self, context: OperationContext) -> frozenset[str]:
         """The other nodes that are in maintenance. Raises `ClusterFailed`."""
         read = partial(context.fleet.store.read, partial(Away.read, except_for=context.operation.id))
@@ -240,7 +253,9 @@ class Gate:
         """The facts from the API and the database. Raises `ClusterFailed`."""
         read, away = context.fleet.store.read, partial(Away.read, except_for=context.operation.id)
         before = read(away)
-        survey = await self.connection.survey(context.password, avoid={context.node})
+        restarts = PURPOSES.get(context.operation.kind) is Purpose.RESTART
+        avoid = self.reader.admin.witness_avoids(context.node) if restarts else context.node
+        survey = await self.connection.survey(context.password, avoid={avoid})
         facts = AbsenceFacts(
             name=context.node,
             survey=survey,

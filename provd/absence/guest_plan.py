@@ -10,6 +10,7 @@ from provd.absence.places import Places
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.migration import Migration
 from provd.domain.cluster.placement import Placement, Refusals, Way, plan
+from provd.domain.operations import Guests
 
 
 @frozen(kw_only=True)
@@ -20,16 +21,21 @@ class GuestPlan:
     """They have to go, in this order. Some may have no place."""
     staying: Sequence[Guest] = ()
     """They are stopped, and lose nothing."""
+    shut_down: Sequence[Guest] = ()
+    """They cannot move, so they are off while the node restarts."""
     busy: Sequence[Guest] = ()
     """A running task has locked them, so they are planned when it has ended."""
     left: Sequence[Guest] = ()
     """They have to go, but provd does not move them."""
 
     @property
+    def interrupted(self) -> Sequence[Guest]:
+        """Those of `moves` that do not migrate live. A container never does."""
+        return [one.guest for one in self.moves if one.way is not Way.MOVES or one.guest.kind == "lxc"]
+
+    @property
     def stopping(self) -> Sequence[Guest]:
-        """All that do not migrate live. A container never does."""
-        interrupted = [one.guest for one in self.moves if one.way is not Way.MOVES or one.guest.kind == "lxc"]
-        return [*interrupted, *self.staying, *self.left]
+        return [*self.interrupted, *self.shut_down, *self.staying, *self.left]
 
 
 def plan_guests(
@@ -44,7 +50,9 @@ def plan_guests(
     here = [one for one in facts.guests if not absence.gives_up(one.vmid)]
     if not facts.moves_guests(absence) or isinstance(found, str) or not facts.targets:
         staying = [one for one in here if _may_stay(places, one)]
-        return GuestPlan(staying=staying, left=[one for one in here if one not in staying])
+        is_unread = isinstance(found, str) and facts.moves_guests(absence)
+        down = [one for one in here if one not in staying and _may_shut_down(absence, one) and not is_unread]
+        return GuestPlan(staying=staying, shut_down=down, left=[one for one in here if one not in staying + down])
     wanted = {one.vmid for one in here}
     each = [_with_ties(places, one) for one in found.each if one.guest.vmid in wanted]
     staying = [one.guest for one in each if _may_stay(places, one.guest) and _need_not_move(places, one)]
@@ -52,13 +60,28 @@ def plan_guests(
     survey = facts.member_survey
     services = () if after_ha or survey is None else survey.ha_services or ()
     by_ha = {one.vmid for one in services if not one.stays}
+    outdated = frozenset(name for name in facts.targets if name.lower() in facts.away.outdated)
+    down = []
     while True:
-        moving = [one for one in each if one.guest not in staying and one.guest not in busy]
-        moves = plan(evolve(found, each=moving), facts.targets, by_ha=by_ha, refusals=refusals)
+        moving = [one for one in each if one.guest not in (*staying, *busy, *down)]
+        moves = plan(evolve(found, each=moving, outdated=outdated), facts.targets, by_ha=by_ha, refusals=refusals)
         stuck = [one.guest for one in moves if one.way is Way.STAYS and _may_stay(places, one.guest)]
-        if not stuck:
-            return GuestPlan(moves=moves, staying=staying, busy=busy)
+        held = [one.guest for one in moves if _may_shut_down(absence, one.guest) and _is_held(places, one, down)]
+        if not stuck and not held:
+            return GuestPlan(moves=moves, staying=staying, shut_down=down, busy=busy)
         staying += stuck
+        down += held
+
+
+def _may_shut_down(absence: Absence, guest: Guest) -> bool:
+    """A paused guest does not react to that."""
+    return absence.shuts_down and guest.status == "running"
+
+
+def _is_held(places: Places, one: Placement, down: Sequence[Guest]) -> bool:
+    """Whether it cannot move, may not, or would lose a storage that is served by a guest that is off."""
+    may_not = one.way is Way.RESTARTS and places.absence.guests is not Guests.RESTART
+    return one.way is Way.STAYS or may_not or any(use.place.guest in down for use in places.uses(one.guest))
 
 
 def loses_nothing(places: Places, guest: Guest) -> bool:

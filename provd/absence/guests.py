@@ -1,12 +1,13 @@
 """Whether all guests and HA services of the node can go, or can stay without harm."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Callable, Collection, Sequence
 
 from attrs import evolve
 
 from provd.absence.facts import Absence, AbsenceFacts, Purpose
 from provd.absence.guest_plan import GuestPlan, plan_guests
 from provd.absence.places import Places
+from provd.cluster.status.fencing import Fencing
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.placement import Placement, Way
@@ -17,6 +18,10 @@ MOVE_FIRST = "Select “Move its guests to other members first” (`--drain`)."
 ALLOW_RESTART = (
     "Select “Guests that cannot migrate live may restart” (`--restart-guests`): provd shuts them down "
     "cleanly, moves them and starts them. Or move them yourself first."
+)
+SHUT_DOWN = (
+    "To turn them off meanwhile, select “Guests that cannot move may be shut down” (`--shut-down-guests`). "
+    "provd starts them again."
 )
 NO_TARGET = "Start another member, or end its HA maintenance."
 
@@ -35,8 +40,17 @@ def guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
     plan = plan_guests(absence, facts)
     check = _not_moved(absence, facts, plan.left) if plan.left else _moved(absence, facts, plan)
     if check is not None and check.blocks and not absence.leaves:
-        return evolve(check, advice=f"{check.advice} A guest that you shut down can stay.")
+        can_choose = absence.purpose is Purpose.RESTART and not absence.shuts_down and check.guests
+        more = SHUT_DOWN if can_choose else "A guest that you shut down can stay."
+        return evolve(check, advice=f"{check.advice} {more}".lstrip())
     return check
+
+
+def shut_down_guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    if not (down := plan_guests(absence, facts).shut_down):
+        return None
+    names = listed([one.label for one in down], 20)
+    return ok("shut down", f"These guests cannot move, so they are off while {facts.name} restarts: {names}.")
 
 
 def stopped_guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
@@ -98,6 +112,8 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
         if absence.purpose is Purpose.REMOVAL:
             advice += " Or remove it without erasing its disks."
         check = blocked("guests", f"{name} is offline and has guests: {names}.", evidence, advice)
+    elif facts.rest is not None and not facts.rest.nodes:
+        check = blocked("guests", f"{name} is the only member, so its guests cannot move: {names}.", evidence)
     else:
         state = "is in maintenance, but has" if facts.in_maintenance else "has"
         check = blocked("guests", f"{name} {state} guests: {names}.", evidence, "Move them to other members.")
@@ -135,7 +151,13 @@ def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | No
             message += (
                 f" {one.guest.described} cannot start while on {one.target}, which lacks {one.missing}."
             )
-    return warning("guests", message, evidence)
+    is_plain = not plan.busy and not any(one.missing for one in plan.moves)
+    return (_as_asked(absence) if is_plain else warning)("guests", message, evidence)
+
+
+def _as_asked(absence: Absence) -> Callable[[str, str, str], Check]:
+    """Whoever asks for a restart expects that its guests move."""
+    return ok if absence.purpose is Purpose.RESTART else warning
 
 
 def _reasons(placements: Collection[Placement]) -> str:
@@ -151,6 +173,9 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
     here = [
         one for one in survey.ha_services if facts.is_this_host(one.node) and not absence.gives_up(one.vmid)
     ]
+    if absence.shuts_down and not absence.is_due:  # provd takes these from HA first.
+        down = {one.vmid for one in plan_guests(absence, facts).shut_down}
+        here = [one for one in here if one.vmid not in down]
     moving = [one for one in here if not one.stays]
     evidence, count = listed([str(one) for one in here], 20), counted(moving, "HA service")
     staying = listed([str(one) for one in here if one.stays])
@@ -167,6 +192,9 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
         return ok("ha", f"{name} has no HA services.", f"{everywhere} in the cluster")
     if absence.is_due:
         return waiting("ha", f"{name} still has {count}: {evidence}.", advice="Move them to other members.")
+    if facts.fencing is Fencing.DISARMED:
+        message = f"{name} runs {count}, but HA is disarmed, so it moves nothing."
+        return impossible("ha", message, evidence, "Run `ha-manager crm-command arm-ha`.")
     if absence.guests is Guests.STAY:
         message = f"{name} runs {count}. HA would treat them as failed and restart them on other members."
         advice = MOVE_FIRST if absence.purpose is Purpose.REBUILD else "Move them to other members."
@@ -194,4 +222,4 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
                 f"Allow another node in the rule {rule.id}, or stop the service first.",
             )
     message = f"provd first puts {name} into HA maintenance, which moves {count} to other members. {stay}"
-    return warning("ha", message.rstrip(), evidence)
+    return _as_asked(absence)("ha", message.rstrip(), evidence)

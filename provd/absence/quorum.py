@@ -4,6 +4,7 @@ from collections.abc import Collection
 
 from provd.absence.facts import Absence, AbsenceFacts, Purpose
 from provd.absence.replies import Votes
+from provd.cluster.status.fencing import Fencing
 from provd.cluster.status.qdevice import without_vote
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
 from provd.domain.cluster.cluster import Cluster, Survey
@@ -11,6 +12,8 @@ from provd.domain.cluster.quorum import Quorum, quorum_without
 from provd.domain.text.wording import listed
 
 WAIT_UNTIL_QUORATE = "Bring members back until `pvecm status` says Quorate: Yes."
+NO_QUORUM = "fencing"
+"""The name of the check that a restart only has if it costs the quorum."""
 MORE_VOTES = "Add a vote: another node or a QDevice."
 
 
@@ -63,6 +66,17 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
         case Quorum.VOTE_EXPECTED | Quorum.LAST_MEMBER if facts.away.returning and not absence.leaves:
             back = listed(sorted(facts.away.returning))
             return waiting("quorum", f"{name} will go once provd has brought {back} back.", votes)
+        case Quorum.LAST_MEMBER if absence.purpose is Purpose.RESTART:
+            return ok("quorum", f"{name} is the only member.", votes)
+        case Quorum.VOTE_EXPECTED if _goes_without_quorum(absence, facts):
+            if facts.others_away:
+                return waiting("quorum", f"{name} {after_others(facts, 'go')}", votes)
+            return warning(
+                "quorum",
+                f"{listed([node.name for node in rest.nodes])} has no quorum for the minutes in which {name} "
+                "restarts. Its guests keep running, but none can be started, changed or backed up.",
+                votes,
+            )
         case Quorum.NONE:
             offline = listed(rest.offline)
             advice = f"Bring {offline} back. " * bool(offline) + WAIT_UNTIL_QUORATE
@@ -78,6 +92,36 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
     return impossible(
         "quorum", f"The cluster would lose its quorum while {name} is away: {why}.", votes, advice
     )
+
+
+def _goes_without_quorum(absence: Absence, facts: AbsenceFacts) -> bool:
+    """Whether the others could never do without its vote, as in a cluster of two. A restart goes ahead."""
+    cluster = facts.cluster
+    if absence.purpose is not Purpose.RESTART or cluster is None or facts.others_off:
+        return False
+    return quorum_without(cluster, facts.name, (), (), can_lower_expected=False) is Quorum.VOTE_EXPECTED
+
+
+def without_quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    """HA resets a member a minute after it has lost its quorum."""
+    if not _goes_without_quorum(absence, facts):
+        return None
+    match facts.fencing:
+        case Fencing.UNUSED | Fencing.DISARMED:
+            return ok(NO_QUORUM, "HA resets no member while the cluster has no quorum.")
+        case Fencing.ARMED if absence.is_due:
+            return waiting(NO_QUORUM, "HA is still armed.", advice="Look at `ha-manager status`.")
+        case Fencing.ARMED:
+            return ok(NO_QUORUM, "provd disarms HA meanwhile, so that it resets no member.")
+        case Fencing.ALWAYS_ARMED:
+            return impossible(
+                NO_QUORUM,
+                f"HA would reset the other members while {facts.name} restarts, because they have no quorum. "
+                "It can only be disarmed from Proxmox VE 9.2 on.",
+                advice=f"{MORE_VOTES} Or set all HA services to `ignored`, and wait until `ha-manager status` "
+                "shows the master and all members as idle.",
+            )
+    return unknown(NO_QUORUM, "provd could not read whether HA is armed.", str(facts.fencing), "Check again.")
 
 
 def _corosync_objects(facts: AbsenceFacts, cluster: Cluster, absent: Collection[str]) -> bool:

@@ -56,6 +56,8 @@ class AbsenceReader:
             nursery.start_soon(note_places)
             if avoid:
                 nursery.start_soon(note, "votes", partial(self._votes, avoid))
+            if absence.purpose is Purpose.RESTART:
+                nursery.start_soon(note, "fencing", partial(self.admin.fencing, member.name))
             if facts.guests and facts.moves_guests(absence):
                 nursery.start_soon(
                     note, "migrations", partial(self.admin.migrations, member.name, facts.guests)

@@ -92,6 +92,7 @@ def _problem(places: Places, plan: GuestPlan, one: Provided) -> Check | None:
     facts, is_lost = places.facts, _is_lost(places, plan, one.place)
     fate = _fate(places, plan, one)
     at_risk = [use.guest for use in one.uses if use.is_open or (is_lost and use.is_data)]
+    at_risk = [guest for guest in at_risk if guest not in plan.shut_down]
     if users := tuple(dict.fromkeys(it for it in at_risk if not places.absence.gives_up(it.vmid))):
         advice = "Move their data to another storage" + ("." if is_lost else ", or shut them down.")
         return evolve(

@@ -22,6 +22,7 @@ from provd.cluster.leave.ha_rules import forget_node
 from provd.cluster.ssh.member_keys import MemberKeys
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.affinity import read_displaced
+from provd.cluster.status.fencing import Fencing, read_fencing
 from provd.cluster.status.machine import Machine, describe_command, parse_description
 from provd.cluster.status.migrations import read_migrations
 from provd.cluster.status.survey import (
@@ -115,10 +116,24 @@ class ClusterAdmin:
         await check_certificate(str(address), self._connection.section.api_port, known)
         self._connection.has_joined(str(address))
 
-    async def services_on(self, name: str, password: Secret | None) -> list[HaService]:
-        member = await self._connection.member(password, avoid={name})
+    def witness_avoids(self, name: str) -> str:
+        """The member that must not speak about `name`. Empty: it is the only one, so it has to."""
+        return name if len(self._connection.remembered()) > 1 else ""
+
+    async def fencing(self, name: str) -> Fencing:
+        """For a restart of the member `name`."""
+        return await read_fencing(await self._connection.member(avoid={self.witness_avoids(name)}), name)
+
+    async def services_on(
+        self, name: str, password: Secret | None, *, avoid: str | None = None
+    ) -> list[HaService]:
+        """By default, another member answers."""
+        member = await self._connection.member(password, avoid={name if avoid is None else avoid})
         services = await read_ha_services(member)
         return [service for service in services if service.node.lower() == name.lower()]
+
+    async def services(self, password: Secret | None) -> Sequence[HaService]:
+        return await read_ha_services(await self._connection.member(password))
 
     async def guests(self, password: Secret | None, *, avoid: str) -> Sequence[Guest]:
         """The guests of the whole cluster, as seen by a member other than `avoid`."""

@@ -37,6 +37,8 @@ class Kind(StrEnum):
     """Repeats the steps that resolve what earlier operations have left behind."""
     UPDATE = "update"
     """Installs the updates of a running member, and restarts it if they need that."""
+    RESTART = "restart"
+    """Restarts a running member as an update would."""
     MAINTENANCE = "maintenance"
     """Empties a member for work on its hardware."""
     RETURN = "return"
@@ -125,6 +127,14 @@ TRAITS: Mapping[Kind, Traits] = {
         again_label="Update again",
         locks="being updated",
     ),
+    Kind.RESTART: Traits(
+        done="{host} was restarted",
+        running="The host stays a member of the cluster.",
+        stopped="{host} stays a member of the cluster. Its page lists what is left.",
+        again="restart",
+        again_label="Restart again",
+        locks="restarting",
+    ),
     Kind.MAINTENANCE: Traits(
         done="{host} is in maintenance",
         running="Its guests move to other members. Do not switch it off yet.",
@@ -206,6 +216,8 @@ class OperationOptions:
     """provd suspends and completes the replication jobs of that member."""
     may_restart: bool = False
     """An update restarts the member if that is due."""
+    shut_down_guests: bool = False
+    """Guests that cannot move are off during that restart."""
     restore: Restore = Restore.ESSENTIALS
     kept_address: StaticAddress | None = None
     """The address of that member, which becomes an option of the host."""

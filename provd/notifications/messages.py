@@ -7,7 +7,7 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.domain.activity import Activity, Event
-from provd.domain.cluster.renewal import title_of
+from provd.domain.cluster.renewal import ROLLED, title_of
 from provd.domain.notifications import TOPICS, Topic
 from provd.domain.operations import TRAITS, Kind, Operation
 from provd.domain.text.wording import capitalized, duration
@@ -65,10 +65,10 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
     topic = TOPICS[Event(line.event)]
     name = operation.hostname if operation is not None else line.hostname
     text = line.message
-    rolled = Kind.UPDATE if text.startswith(title_of(Kind.UPDATE)) else Kind.REBUILD
+    rolled = next((kind for kind in ROLLED if text.startswith(title_of(kind))), Kind.REBUILD)
     match topic:
         case Topic.READY if line.event == Event.CLUSTER_RENEWAL_DONE:
-            title = "The cluster was updated" if rolled is Kind.UPDATE else "The cluster was renewed"
+            title = f"The cluster was {ROLLED[rolled]}"
         case Topic.ATTENTION if line.event == Event.CLUSTER_RENEWAL_PAUSED:
             title = capitalized(f"{title_of(rolled)} is paused")
         case Topic.READY if operation is not None and operation.finished_at is not None:

@@ -9,10 +9,11 @@ from math import inf
 from typing import Annotated, Protocol
 
 import trio
-from attrs import evolve, field, frozen
+from attrs import define, evolve, field, frozen
 
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.checks import waiting
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.renewal import (
     Finish,
@@ -32,8 +33,9 @@ from provd.domain.errors import ClusterFailed, Conflict, Invalid, NotFound, Prov
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind, Operation
+from provd.domain.text.wording import capitalized, duration
 from provd.operations.rebuild import check_selection
-from provd.operations.start_update import ClusterUpdateRequest
+from provd.operations.start_update import ClusterRestartRequest, ClusterUpdateRequest
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport
 from provd.preflight.protection import Protection, runs_provd
@@ -77,8 +79,18 @@ class RenewalRequest:
     def restart_hosts(self) -> bool:
         return True
 
+    @property
+    def shut_down_guests(self) -> bool:
+        return False
 
-Request = RenewalRequest | ClusterUpdateRequest
+
+Request = RenewalRequest | ClusterUpdateRequest | ClusterRestartRequest
+
+
+@define
+class Waiting:
+    reason: str = ""
+    """Why the next member does not start yet, as a sentence without full stop."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -88,6 +100,8 @@ class ClusterRenewer:
     passwords: ClusterPasswords
     protection: Protection
     survey: Callable[[], Awaitable[Survey]]
+    download: Callable[[Sequence[Host]], Awaitable[None]]
+    wait: Waiting = field(init=False, factory=Waiting)
     _starting: trio.Lock = field(init=False, factory=trio.Lock)
     """Held while a rebuild starts, so that none starts after a request to pause."""
 
@@ -105,9 +119,20 @@ class ClusterRenewer:
                 "provd needs stored credentials for the cluster to rebuild its members: set "
                 "credentials.cluster_ssh_key_file or credentials.cluster_password_file"
             )
+        survey = await self.survey()
+        checked = await self._check_each(self._in_order(survey, request, kind), request, kind)
+        if checked and not checked[0][0].blockers and (doubt := self._doubt(survey, checked[0][1].host)):
+            first, facts = checked[0]
+            message = f"{capitalized(title_of(kind))} waits until this is over: {doubt}."
+            late = waiting("cluster", message, advice=f"It pauses after {duration(SETTLE_SECONDS)}.")
+            checked[0] = evolve(first, checks=(*first.checks, late)), facts
+        return checked
+
+    async def _check_each(
+        self, chosen: Sequence[Host], request: Request, kind: Kind
+    ) -> list[tuple[PreflightReport, Facts]]:
         check = self.starters[kind].check_member
-        chosen = await self._in_order(request, kind)
-        if kind is not Kind.UPDATE:
+        if kind is Kind.REBUILD:
             return [await check(host.id, request) for host in chosen]
         found: dict[HostId, tuple[PreflightReport, Facts]] = {}
         limit = trio.CapacityLimiter(AT_ONCE)
@@ -135,6 +160,7 @@ class ClusterRenewer:
                 started_by=by,
                 restart_guests=request.restart_guests,
                 restart_hosts=request.restart_hosts,
+                shut_down_guests=request.shut_down_guests,
                 window=request.window,
                 restore=request.restore,
                 accept_untested=request.accept_untested,
@@ -146,6 +172,8 @@ class ClusterRenewer:
             _note(change, Event.CLUSTER_RENEWAL_STARTED, f"{by} started {title_of(kind)}: {names}")
 
         await self.fleet.change(write)
+        if kind is Kind.UPDATE:  # The first one downloads as a part of its update.
+            await self.download([facts.host for _, facts in checked[1:]])
 
     async def pause(self, reason: str) -> None:
         """No further rebuild starts; the current one continues. Does nothing without an active renewal."""
@@ -214,6 +242,7 @@ class ClusterRenewer:
                     await self._finish()
                 case Rebuild(turn):
                     doubt = await self._rebuild(turn)
+            await self._publish(doubt)
             if not doubt:
                 settling = None
             elif settling is None:
@@ -226,15 +255,24 @@ class ClusterRenewer:
             with trio.move_on_after(seconds):
                 await changed.wait()
 
+    async def _publish(self, doubt: str) -> None:
+        is_new, self.wait.reason = doubt not in ("", self.wait.reason), doubt
+        if is_new and (renewal := self.latest) is not None:
+            message = f"{renewal.title} waits: {doubt}"
+            await self.fleet.change(lambda change: _note(change, Event.CLUSTER_RENEWAL_WAITS, message))
+
+    def _doubt(self, survey: Survey, host: Host) -> str:
+        """An attempt that failed may have left the host in maintenance, and HA disarmed. The next one ends that."""
+        owed = self.fleet.store.read(lambda db: leftovers.steps(db, host.id))
+        if survey.ha_maintenance and maintenance.END in owed:
+            others = frozenset(one for one in survey.ha_maintenance if one.lower() != host.hostname)
+            survey = evolve(survey, ha_maintenance=others)
+        return unsettled(evolve(survey, ha_services=()) if leftovers.ARM_HA in owed else survey)
+
     async def _rebuild(self, turn: Turn) -> str:
         """Start the rebuild if the cluster can do without the host. Returns why it cannot yet."""
         try:
-            survey = await self.survey()
-            # An attempt that failed may have left the host in maintenance. The next one ends that.
-            if survey.ha_maintenance and turn.hostname in self.fleet.store.read(maintenance.closed):
-                others = frozenset(one for one in survey.ha_maintenance if one.lower() != turn.hostname)
-                survey = evolve(survey, ha_maintenance=others)
-            if doubt := unsettled(survey):
+            if doubt := self._doubt(await self.survey(), self.fleet.host(turn.host_id)):
                 return doubt
         except ClusterFailed as exc:
             return str(exc)
@@ -269,11 +307,11 @@ class ClusterRenewer:
 
         await self.fleet.change(write)
 
-    async def _in_order(self, request: Request, kind: Kind) -> Sequence[Host]:
+    def _in_order(self, survey: Survey, request: Request, kind: Kind) -> Sequence[Host]:
         """The selected hosts. The one that runs provd comes last."""
         if request.hosts is not None:
             check_selection(request.hosts)
-        cluster = (await self.survey()).cluster
+        cluster = survey.cluster
         if cluster is None:
             raise Conflict("there is no cluster to renew")
         known = [host for host in self.fleet.store.read(hosts.everyone) if cluster.node(host.hostname)]

@@ -1,4 +1,4 @@
-"""Checks the request for an update or a maintenance, and starts it. The steps are in `kinds/update.py`."""
+"""Checks the request for an update, a restart or a maintenance, and starts it. See `kinds/update.py`."""
 
 from typing import Annotated
 
@@ -13,7 +13,7 @@ from provd.domain.operations import Guests, Kind, Operation, OperationOptions, S
 from provd.operations.runner import Operations
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport
-from provd.preflight.running_member import CheckedMember, MemberChecks
+from provd.preflight.running_member import CheckedMember, GuestChoice, MemberChecks
 
 
 @frozen(kw_only=True)
@@ -23,9 +23,37 @@ class MaintenanceRequest:
 
 
 @frozen(kw_only=True)
-class UpdateRequest(MaintenanceRequest):
+class RestartRequest(MaintenanceRequest):
+    shut_down_guests: bool = False
+    """Allow provd to shut down guests that cannot move, and to start them again after the restart. It never
+    forces a guest to stop."""
+
+
+@frozen(kw_only=True)
+class UpdateRequest(RestartRequest):
     restart_hosts: bool = True
     """False: only install the updates, also if a restart is due."""
+
+
+@frozen(kw_only=True)
+class ClusterRestartRequest(RestartRequest):
+    hosts: tuple[HostId, ...] | None = None
+    """Restarted in this order. Default: all members that are registered."""
+    window: Annotated[Window, Window.parse] | None = None
+    """Start with a member only between these times."""
+
+    @property
+    def restart_hosts(self) -> bool:
+        return True
+
+    @property
+    def restore(self) -> Restore:
+        """A restart restores nothing."""
+        return Restore.ESSENTIALS
+
+    @property
+    def accept_untested(self) -> tuple[Untested, ...]:
+        return ()
 
 
 @frozen(kw_only=True)
@@ -45,15 +73,34 @@ class ClusterUpdateRequest(UpdateRequest):
         return ()
 
 
+def _choice(request: RestartRequest | MemberOptions) -> GuestChoice:
+    return GuestChoice(restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests)
+
+
+@frozen(eq=False)
+class RestartStarter:
+    checks: MemberChecks
+    operations: Operations
+
+    async def check_member(
+        self, host_id: HostId, options: RestartRequest | MemberOptions
+    ) -> tuple[PreflightReport, Facts]:
+        found = await self.checks.restart(host_id, _choice(options))
+        return found.report, found.facts
+
+    async def start_member(self, host_id: HostId, by: str, options: RestartRequest | MemberOptions) -> Operation:
+        """Raises `BlockedByChecks`."""
+        found = await self.checks.restart(host_id, _choice(options))
+        return await _start(self.operations, Kind.RESTART, found, by, drain=found.drains, restart=True)
+
+
 @frozen(eq=False)
 class UpdateStarter:
     checks: MemberChecks
     operations: Operations
 
     async def check(self, host_id: HostId, request: UpdateRequest | MemberOptions) -> CheckedMember:
-        return await self.checks.update(
-            host_id, restart=request.restart_hosts, restart_guests=request.restart_guests
-        )
+        return await self.checks.update(host_id, _choice(request), restart=request.restart_hosts)
 
     async def check_member(self, host_id: HostId, options: MemberOptions) -> tuple[PreflightReport, Facts]:
         found = await self.check(host_id, options)
@@ -64,27 +111,27 @@ class UpdateStarter:
     ) -> Operation:
         """Raises `BlockedByChecks`, like the following methods."""
         found = await self.check(host_id, options)
-        return await self._start(
-            Kind.UPDATE, found, by, drain=not found.facts.in_maintenance, restart=options.restart_hosts
-        )
+        return await _start(self.operations, Kind.UPDATE, found, by, drain=found.drains, restart=options.restart_hosts)
 
     async def start_maintenance(self, host_id: HostId, by: str, request: MaintenanceRequest) -> Operation:
         found = await self.checks.start_maintenance(host_id, restart_guests=request.restart_guests)
-        return await self._start(Kind.MAINTENANCE, found, by)
+        return await _start(self.operations, Kind.MAINTENANCE, found, by)
 
     async def end_maintenance(self, host_id: HostId, by: str) -> Operation:
-        return await self._start(Kind.RETURN, await self.checks.end_maintenance(host_id), by)
+        return await _start(self.operations, Kind.RETURN, await self.checks.end_maintenance(host_id), by)
 
-    async def _start(
-        self, kind: Kind, found: CheckedMember, by: str, *, drain: bool = True, restart: bool = False
-    ) -> Operation:
-        found.report.raise_if_blocked()
-        options = OperationOptions(
-            member=found.facts.member,
-            drain=drain,
-            guests=Guests.chosen(move=True, restart=found.facts.restart_guests),
-            safeguards=Safeguards(ceph=found.updates.ceph),
-            replication=bool(jobs_of(found.facts)),
-            may_restart=restart,
-        )
-        return await self.operations.start(found.report.host_id, kind, by, options)
+
+async def _start(
+    operations: Operations, kind: Kind, found: CheckedMember, by: str, *, drain: bool = True, restart: bool = False
+) -> Operation:
+    found.report.raise_if_blocked()
+    options = OperationOptions(
+        member=found.facts.member,
+        drain=drain,
+        guests=Guests.chosen(move=True, restart=found.choice.restart_guests),
+        safeguards=Safeguards(ceph=found.updates.ceph),
+        replication=bool(jobs_of(found.facts)),
+        may_restart=restart,
+        shut_down_guests=found.choice.shut_down_guests,
+    )
+    return await operations.start(found.report.host_id, kind, by, options)

@@ -8,6 +8,7 @@ from attrs import frozen
 from provd.absence import conditions
 from provd.domain.checks import Check, Result, most_urgent_first
 from provd.domain.cluster.cluster import Guest
+from provd.domain.cluster.updates import Outlook
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId
 from provd.preflight.checks import (
@@ -83,6 +84,8 @@ class PreflightReport:
     checks: tuple[Check, ...]
     participle: str = "rebuilt"
     """What the host can be, if no check blocks it."""
+    outlook: Outlook = Outlook()
+    """Of an update or a restart."""
 
     @property
     def verdict(self) -> Result:

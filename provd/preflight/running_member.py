@@ -1,24 +1,39 @@
-"""The checks before an update or a maintenance. Neither erases anything, and none can be forced."""
+"""The checks before an update, a restart or a maintenance. None erases anything, and none can be forced."""
 
 from collections.abc import Sequence
 
+import trio
 from attrs import evolve, frozen
 
 from provd.absence import conditions
 from provd.absence.facts import Absence, Purpose
+from provd.absence.guest_plan import plan_guests
 from provd.absence.quorum import unread_maintenance
 from provd.domain.checks import Check, impossible, ok, unknown, warning
-from provd.domain.cluster.updates import Updates
+from provd.domain.cluster.updates import Outlook, Updates
+from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import HostId
 from provd.domain.operations import Guests
+from provd.domain.text.wording import duration
+from provd.preflight.checks.own_machine import check_provd
 from provd.preflight.collect import Preflight
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport
 from provd.preflight.protection import runs_provd
+from provd.updates.boot.checks import check_next_boot
+from provd.updates.boot.facts import read_next_boot
 from provd.updates.checks import check_updates
-from provd.updates.pending import PendingUpdates
+from provd.updates.pending import READ_SECONDS, PendingUpdates
 
 WITHOUT_RESTART = "Or install the updates without a restart (`--no-restart`)."
+
+
+@frozen(kw_only=True)
+class GuestChoice:
+    """What the operator allows for guests that do not migrate live."""
+
+    restart_guests: bool = False
+    shut_down_guests: bool = False
 
 
 @frozen(kw_only=True)
@@ -27,6 +42,12 @@ class CheckedMember:
     facts: Facts
     updates: Updates
     """Empty if the member did not answer."""
+    choice: GuestChoice
+
+    @property
+    def drains(self) -> bool:
+        """Nothing moves the guests of the only member, or of one that an operator has put into maintenance."""
+        return not self.facts.in_maintenance and self.facts.rest is not None and bool(self.facts.rest.nodes)
 
 
 @frozen(eq=False)
@@ -34,52 +55,62 @@ class MemberChecks:
     preflight: Preflight
     pending: PendingUpdates
 
-    async def update(self, host_id: HostId, *, restart: bool, restart_guests: bool) -> CheckedMember:
+    async def update(self, host_id: HostId, choice: GuestChoice, *, restart: bool) -> CheckedMember:
         """Downloads the package lists. Raises `NotFound`."""
-        found = await self._ask(host_id, "updated", restart_guests=restart_guests, refresh=True)
+        found = await self._ask(host_id, "updated", choice, refresh=True)
         if found.report.blockers:
             return found
         name, why = found.facts.name, found.updates.restart_expected
         checks = check_updates(name, found.updates)
         if why and restart:
-            checks.append(warning("restart", f"provd restarts {name}, because {why}."))
-            checks += await self._restart(found)
-        elif why:
+            checks.append(ok("restart", f"provd restarts {name}, because {why}."))
+            return await self._restart(_with(found, checks), WITHOUT_RESTART)
+        if why:
             checks.append(warning("restart", f"{name} needs a restart later, because {why}."))
         elif found.updates.packages:
             checks.append(ok("restart", "provd expects no restart, unless a package requests one."))
         return _with(found, checks)
 
-    async def restart(self, host_id: HostId, updates: Updates, *, restart_guests: bool) -> PreflightReport:
-        """For the operation that has just installed the updates."""
-        facts = evolve(await self.preflight.collect_member(host_id), busy=None, restart_guests=restart_guests)
-        found = _checked(facts, "restarted", updates)
-        return (found if found.report.blockers else _with(found, await self._restart(found))).report
+    async def restart(self, host_id: HostId, choice: GuestChoice) -> CheckedMember:
+        """Raises `NotFound`."""
+        found = await self._ask(host_id, "restarted", choice, refresh=False)
+        if found.updates.is_unfinished:
+            message = f"dpkg has not finished an installation on {found.facts.name}."
+            found = _with(found, [impossible("packages", message, advice="Run `dpkg --configure -a` on it.")])
+        return found if found.report.blockers else await self._restart(found)
+
+    async def restart_now(self, host_id: HostId, updates: Updates, choice: GuestChoice) -> PreflightReport:
+        """For the running operation."""
+        facts = evolve(await self.preflight.collect_member(host_id), busy=None)
+        found = _checked(facts, "restarted", updates, choice)
+        return (found if found.report.blockers else await self._restart(found)).report
 
     async def start_maintenance(self, host_id: HostId, *, restart_guests: bool) -> CheckedMember:
-        found = await self._ask(host_id, "put into maintenance", restart_guests=restart_guests, refresh=False)
+        choice = GuestChoice(restart_guests=restart_guests)
+        found = await self._ask(host_id, "put into maintenance", choice, refresh=False)
         facts = found.facts
         if facts.name in facts.away.in_maintenance:
             return _with(found, [impossible("maintenance", f"{facts.name} is in maintenance already.")])
         if found.report.blockers:
             return found
-        checks = await self._gate(facts, Purpose.MAINTENANCE, drain=True)
+        absence = Absence(purpose=Purpose.MAINTENANCE, guests=Guests.chosen(move=True, restart=restart_guests))
+        checks = conditions.check(absence, await self.preflight.absences.add_to(facts, absence))
+        if facts.own_guest:
+            checks.append(warning("provd", f"{facts.own_guest}. It moves to another member first."))
         if runs_provd(facts.host):
             checks.append(warning("provd", f"provd runs on {facts.name}, and stops when you switch it off."))
         return _with(found, checks)
 
     async def end_maintenance(self, host_id: HostId) -> CheckedMember:
-        found = await self._ask(host_id, "returned to service", restart_guests=False, refresh=False)
+        found = await self._ask(host_id, "returned to service", GuestChoice(), refresh=False)
         name = found.facts.name
         if found.facts.in_maintenance or name in found.facts.away.closed:
             return found
         return _with(found, [impossible("maintenance", f"{name} is not in maintenance.")])
 
-    async def _ask(
-        self, host_id: HostId, participle: str, *, restart_guests: bool, refresh: bool
-    ) -> CheckedMember:
-        facts = evolve(await self.preflight.collect_member(host_id), restart_guests=restart_guests)
-        found = _checked(facts, participle, Updates())
+    async def _ask(self, host_id: HostId, participle: str, choice: GuestChoice, *, refresh: bool) -> CheckedMember:
+        found = _checked(await self.preflight.collect_member(host_id), participle, Updates(), choice)
+        facts = found.facts
         if found.report.blockers:
             return found
         updates = await self.pending.ask(facts.host, refresh=refresh)
@@ -88,31 +119,48 @@ class MemberChecks:
         advice = f"Make sure that provd can log in to {facts.name} over SSH: `provd cluster check`."
         return _with(found, [unknown("ssh", f"provd could not ask {facts.name}: {updates}.", advice=advice)])
 
-    async def _restart(self, found: CheckedMember) -> list[Check]:
-        """A member that an operator has put into maintenance stays there, so nothing moves its guests."""
-        facts = found.facts
-        checks = await self._gate(facts, Purpose.RESTART, drain=not facts.in_maintenance)
-        if runs_provd(facts.host):
-            message = f"provd runs on {facts.name}. After the restart, the update waits until you resume it."
-            checks.append(warning("provd", message))
-        return [
-            evolve(one, advice=f"{one.advice} {WITHOUT_RESTART}") if one.blocks else one for one in checks
-        ]
+    async def _restart(self, found: CheckedMember, alternative: str = "") -> CheckedMember:
+        """`alternative` is added to the advice of each check that blocks."""
+        choice, boot = found.choice, list[Check]()
+        guests = Guests.chosen(move=found.drains, restart=choice.restart_guests)
+        absence = Absence(purpose=Purpose.RESTART, guests=guests, shuts_down=choice.shut_down_guests)
 
-    async def _gate(self, facts: Facts, purpose: Purpose, *, drain: bool) -> list[Check]:
-        absence = Absence(purpose=purpose, guests=Guests.chosen(move=drain, restart=facts.restart_guests))
-        checks = conditions.check(absence, await self.preflight.absences.add_to(facts, absence))
-        if facts.own_guest and drain:
-            checks.append(warning("provd", f"{facts.own_guest}. It moves to another member first."))
-        return checks
+        async def look_at_boot() -> None:
+            boot.extend(await self._next_boot(found.facts.name))
+
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(look_at_boot)
+            facts = await self.preflight.absences.add_to(found.facts, absence)
+        plan = plan_guests(absence, facts)
+        own = self.pending.connection.own_guest.last
+        checks = [*conditions.check(absence, facts), *boot, *check_provd(facts, plan, own)]
+        outlook = Outlook(
+            restarts=True,
+            moved_with_restart=tuple(one for one in plan.interrupted if one.status != "stopped"),
+            shut_down=tuple(plan.shut_down),
+        )
+        return _with(
+            evolve(found, report=evolve(found.report, outlook=outlook)),
+            [evolve(one, advice=f"{one.advice} {alternative}".strip()) if one.blocks else one for one in checks],
+        )
+
+    async def _next_boot(self, name: str) -> list[Check]:
+        why = f"no response within {duration(READ_SECONDS)}"
+        with trio.move_on_after(READ_SECONDS):
+            try:
+                async with self.pending.admin.open_node(name) as session:
+                    return check_next_boot(name, await read_next_boot(session.run))
+            except (ClusterFailed, SshFailed) as exc:
+                why = str(exc)
+        return [unknown("next boot", f"provd could not read what the next boot of {name} needs.", why, "Check again.")]
 
 
-def _checked(facts: Facts, participle: str, updates: Updates) -> CheckedMember:
+def _checked(facts: Facts, participle: str, updates: Updates, choice: GuestChoice) -> CheckedMember:
     report = PreflightReport(
         host_id=facts.host.id, hostname=facts.name, at=facts.at, checks=(), participle=participle
     )
     checks = [_running_member(facts), *filter(None, [unread_maintenance(facts)])]
-    return _with(CheckedMember(report=report, facts=facts, updates=updates), checks)
+    return _with(CheckedMember(report=report, facts=facts, updates=updates, choice=choice), checks)
 
 
 def _running_member(facts: Facts) -> Check:

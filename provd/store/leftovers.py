@@ -11,6 +11,11 @@ from provd.store.database import Db
 
 RETURN_GUESTS = "return_guests"
 RESUME_REPLICATION = "resume_replication"
+START_AGAIN = "start_again"
+RETURN_TO_HA = "return_to_ha"
+ARM_HA = "arm_ha"
+
+_OWED = {START_AGAIN: "These guests were shut down for its restart", RETURN_TO_HA: "HA ignores these services"}
 
 
 def put(db: Db, host_id: HostId, step: str, message: str) -> None:
@@ -31,6 +36,7 @@ def put_failure(db: Db, host_id: HostId, step: str, failure: str) -> None:
 
 def resolve(db: Db, host_id: HostId, step: str) -> None:
     db.execute("DELETE FROM leftovers WHERE host_id = ? AND step = ?", (host_id, step))
+    db.execute("DELETE FROM owed_guests WHERE host_id = ? AND step = ?", (host_id, step))
     if step == RETURN_GUESTS:
         db.execute("DELETE FROM guests_away WHERE host_id = ?", (host_id,))
     if step == RESUME_REPLICATION:
@@ -92,6 +98,18 @@ def put_jobs(db: Db, host_id: HostId, suspended: Iterable[str]) -> None:
 def jobs(db: Db, host_id: HostId) -> list[str]:
     rows = db.execute("SELECT job FROM suspended_jobs WHERE host_id = ? ORDER BY job", (host_id,))
     return [row["job"] for row in rows]
+
+
+def owe_guests(db: Db, host_id: HostId, step: str, names: Iterable[str]) -> None:
+    """`step` is `START_AGAIN` with IDs, or `RETURN_TO_HA` with services."""
+    db.executemany("INSERT OR IGNORE INTO owed_guests VALUES (?, ?, ?)", [(host_id, step, one) for one in names])
+    if owed := ", ".join(owed_guests(db, host_id, step)):
+        put(db, host_id, step, f"{_OWED[step]}: {owed}.")
+
+
+def owed_guests(db: Db, host_id: HostId, step: str) -> list[str]:
+    query = "SELECT name FROM owed_guests WHERE host_id = ? AND step = ? ORDER BY name"
+    return [row["name"] for row in db.execute(query, (host_id, step))]
 
 
 def _describe_guests(db: Db, host_id: HostId) -> None:

@@ -1,6 +1,7 @@
 """The network identity of the machine that provd runs on."""
 
 import socket
+import sys
 from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address
 from pathlib import Path
@@ -9,6 +10,7 @@ from urllib.parse import urlsplit
 from provd.domain.hosts import IPAddress
 
 SYS_NET = Path("/sys/class/net")
+PROC_NET = Path("/proc/net")
 
 
 def own_macs() -> frozenset[str]:
@@ -18,6 +20,16 @@ def own_macs() -> frozenset[str]:
         with suppress(OSError):  # the interface has just been removed
             found.add(file.read_text().strip().lower())
     return frozenset(found - {"", "00:00:00:00:00:00"})
+
+
+def gateway_macs() -> frozenset[str]:
+    """The MAC addresses of its IPv4 routers, as far as the kernel knows them."""
+    try:
+        routes, neighbours = ([row.split() for row in (PROC_NET / name).read_text().splitlines()[1:]] for name in ("route", "arp"))
+    except OSError:
+        return frozenset()
+    gateways = {str(IPv4Address(int(row[2], 16).to_bytes(4, sys.byteorder))) for row in routes}
+    return frozenset(row[3].lower() for row in neighbours if row[0] in gateways)
 
 
 def is_own(address: IPAddress) -> bool:

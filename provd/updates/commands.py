@@ -17,7 +17,7 @@ LOCK_SECONDS = 600
 """How long apt waits for another apt."""
 
 # With PROVD_ROOT, only programs in that directory may run: the others would change the computer of the test.
-_HEAD = """\
+HEAD = """\
 r="${PROVD_ROOT:-}"
 export LC_ALL=C
 umask 022
@@ -68,7 +68,7 @@ echo end
 
 # The lock is held until the status is written. apt does not inherit it, because daemons would keep it.
 _INSTALL = f"""\
-{_HEAD}d="$1"
+{HEAD}d="$1"
 export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 APT_LISTCHANGES_FRONTEND=none NEEDRESTART_MODE=l
 install() {{
     apt-get -qq -o DPkg::Lock::Timeout={LOCK_SECONDS} check || return
@@ -131,23 +131,6 @@ _RESTART = f"""\
 {_IDLE}nohup sh -c 'sleep 0.2; systemctl reboot' >/dev/null 2>&1 </dev/null &
 """
 
-_RUNNING = """\
-boot="$(cat "$r/proc/sys/kernel/random/boot_id")" || exit
-echo "boot $boot"
-set -- pve-cluster corosync pvedaemon pveproxy pvestatd
-! has_qdevice /etc/corosync/corosync.conf || set -- "$@" corosync-qdevice
-for state in $(systemctl is-active "$@"); do
-    [ "$state" = active ] || echo "stopped $1"
-    shift
-done
-for unit; do echo "stopped $unit"; done
-timeout 30 pvesm status 2>/dev/null | awk '$3 == "active" { print "working storage " $1 }'
-corosync-cfgtool -s 2>/dev/null \\
-    | awk '$1 == "LINK" { link = $3 } $NF == "connected" { print "working corosync link " link }' | sort -u
-! voters 2>/dev/null | grep -qF '(local)' || echo "working the vote of the QDevice"
-echo end
-"""
-
 
 def read_command(*, refresh: bool, limited: bool = False) -> str:
     """Print what apt plans. `refresh`: download the package lists first. `limited`: obey the ceiling."""
@@ -161,30 +144,26 @@ def start_command(run: str, digest: str, *, needs_restart: bool, limited: bool =
 
 def log_command(run: str, after: int, *, wait: bool = True) -> str:
     """Print the state of `run`, and its next complete lines."""
-    return shell(_HEAD + _LOG, _directory(run), str(after), "25" if wait else "0")
+    return shell(HEAD + _LOG, _directory(run), str(after), "25" if wait else "0")
 
 
 def summary_command(run: str) -> str:
     """Print the errors of `run`, and the configuration files that dpkg has kept."""
-    return shell(_HEAD + _SUMMARY, _directory(run))
+    return shell(HEAD + _SUMMARY, _directory(run))
 
 
 def idle_command() -> str:
     """Fails while packages are being installed, by whomever."""
-    return shell(_HEAD + _IDLE)
+    return shell(HEAD + _IDLE)
 
 
 def restart_command(boot_id: str) -> str:
     """Restart the member, unless it has restarted since that boot. Fails like `idle_command`."""
-    return shell(_HEAD + _RESTART, boot_id)
-
-
-def running_command() -> str:
-    return shell(_HEAD + FUNCTIONS + _RUNNING)
+    return shell(HEAD + _RESTART, boot_id)
 
 
 def _head(limited: bool) -> str:
-    return f'{_HEAD}export PROVD_PINS="$r{PINS}"\n' if limited else _HEAD
+    return f'{HEAD}export PROVD_PINS="$r{PINS}"\n' if limited else HEAD
 
 
 def _directory(run: str) -> str:

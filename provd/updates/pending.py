@@ -1,6 +1,7 @@
 """Asks members for their pending updates, and keeps the answers for the pages."""
 
 from collections.abc import Iterable
+from contextlib import suppress
 from datetime import timedelta
 
 import trio
@@ -16,7 +17,7 @@ from provd.store import hosts, operations
 from provd.store.cluster import updates
 from provd.store.database import Db, now
 from provd.store.host_changes import Fleet
-from provd.updates import commands
+from provd.updates import commands, download
 from provd.updates.replies import parse_updates
 
 READ_SECONDS = 240.0
@@ -26,6 +27,7 @@ LOOK_SECONDS = 120.0
 AGAIN = timedelta(hours=6)
 AGAIN_AFTER_FAILURE = timedelta(minutes=30)
 AT_ONCE = 4
+BEGIN_SECONDS = 20.0
 
 
 @frozen(eq=False)
@@ -74,6 +76,18 @@ class PendingUpdates:
         async with trio.open_nursery() as nursery:
             for host in chosen:
                 nursery.start_soon(ask, host)
+
+    async def download(self, chosen: Iterable[Host]) -> None:
+        """Let them all begin to download their packages. The update of each one reports a failure."""
+
+        async def begin(host: Host) -> None:
+            with trio.move_on_after(BEGIN_SECONDS), suppress(ClusterFailed, SshFailed):
+                async with self.admin.open_node(host.hostname) as session:
+                    await download.begin(session.run)
+
+        async with trio.open_nursery() as nursery:
+            for host in chosen:
+                nursery.start_soon(begin, host)
 
     async def serve(self) -> None:
         """Ask each member regularly, until cancelled."""

@@ -61,15 +61,6 @@ def parse_updates(done: Completed) -> Updates:
     )
 
 
-def parse_running(done: Completed) -> Running:
-    found = named_facts(done)
-    return Running(
-        boot_id="".join(found["boot"]),
-        stopped=tuple(map(one_line, found["stopped"])),
-        working=tuple(map(one_line, found["working"])),
-    )
-
-
 def parse_log(done: Completed) -> Log:
     if done.exit_status != 0 or not done.stdout:
         raise _incomplete(done)

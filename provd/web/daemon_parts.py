@@ -42,7 +42,7 @@ from provd.operations.replace import ReplaceStarter
 from provd.operations.runner import Operations
 from provd.operations.sequence import Sequencer
 from provd.operations.snapshots import RegularSnapshots
-from provd.operations.start_update import UpdateStarter
+from provd.operations.start_update import RestartStarter, UpdateStarter
 from provd.operations.start_wipe import WipeStarter
 from provd.preflight.protection import Protection
 from provd.profile.old_system import OldSystem
@@ -76,6 +76,7 @@ class Parts:
     sequencer: Sequencer
     rebuild_starter: RebuildStarter
     update_starter: UpdateStarter
+    restart_starter: RestartStarter
     pending_updates: PendingUpdates
     ready_marker: ReadyMarker
     cluster_creator: ClusterCreator

@@ -1,8 +1,10 @@
 """`qm`, `pct`, and `pvesh` for guests (qemu-server 9.1, pve-container 6.1). Everything happens at once."""
 
 import json
+import math
 import re
 import sys
+from contextlib import suppress
 from typing import Any
 
 from deploy.lab.cluster import ha, migration, node_offer, volumes
@@ -38,6 +40,8 @@ def pvesh(machine: Machine, words: list[str]) -> int:
             print(json.dumps(_get(machine, state, path), separators=(",", ":")))
         elif path.endswith("/startall"):
             print(*start_all(machine, options["--vms"].split(",")), sep="\n")
+        elif path.endswith("/stopall"):
+            stop_all(machine, options)
         elif path.startswith("/cluster/ha/"):
             _change_rule(machine, verb, path.rpartition("/")[2], options)
         else:
@@ -132,7 +136,35 @@ def _change_rule(machine: Machine, verb: str, name: str, options: dict[str, str]
             rule.nodes = options["--nodes"].split(",")
 
 
+def stop_all(machine: Machine, options: dict[str, str]) -> None:
+    """In the reverse of the start order. A guest that does not shut down is only logged."""
+    assert options["--force-stop"] == "0", "provd never stops a guest hard"
+    state, node = cluster_of(machine).read(), machine.read().hostname
+    for guest in reversed(_in_start_order(state)):
+        if guest.node == node and str(guest.vmid) in options["--vms"].split(","):
+            with suppress(Refused):
+                _change(machine, node, guest.type, ["shutdown", str(guest.vmid)])
+
+
+def _in_start_order(state: ClusterState) -> list[Guest]:
+    def rank(guest: Guest) -> tuple[float, int]:
+        order = re.search(r"(?:^|order=)(\d+)", guest.config.get("startup", ""))
+        return int(order[1]) if order else math.inf, guest.vmid
+
+    return sorted(state.guests, key=rank)
+
+
+def _list(machine: Machine, kind: str) -> None:
+    for one in cluster_of(machine).read().guests:
+        if (one.node, one.type) == (machine.read().hostname, kind):
+            name = one.name or f"VM {one.vmid}"
+            print(one.vmid, f"{one.status} {name}" if kind == "lxc" else f"{name} {one.status} 2048 8.00 0")
+
+
 def _run(machine: Machine, kind: str, words: list[str]) -> int:
+    if words == ["list"]:
+        _list(machine, kind)
+        return 0
     try:
         _change(machine, machine.read().hostname, kind, words)
     except Refused as refusal:
@@ -155,7 +187,9 @@ def _change(machine: Machine, node: str, kind: str, words: list[str]) -> None:
                     raise Refused(problem)
                 guest.status = "running"
             case "shutdown":
+                is_managed = any(one.sid.endswith(f":{vmid}") and one.state == "started" for one in state.ha_resources)
                 assert "--forceStop" not in rest, "provd never stops a guest hard"
+                assert not is_managed or rest, "HA stops a guest hard after a while"
                 if not guest.shuts_down:
                     raise Refused("VM quit/powerdown failed - got timeout")
                 guest.status = "stopped"

@@ -7,12 +7,12 @@ from PVE::API2::HA::Status and PVE::CLI::ha_manager of PVE 8 and 9.
 import time
 from typing import Any
 
-from deploy.lab.cluster import migration
+from deploy.lab.cluster import history, migration
 from deploy.lab.cluster.state import ClusterNode, ClusterState, HaResource
 
 
 def enter_maintenance(state: ClusterState, node: str, now: float) -> None:
-    if node not in state.ha_maintenance:
+    if node not in state.ha_maintenance and not state.ha_disarmed:
         state.ha_maintenance.append(node)
         state.ha_moves_at[node] = now + state.timings.ha_move
 
@@ -27,7 +27,7 @@ def leave_maintenance(state: ClusterState, node: str, now: float) -> None:
 def settle(state: ClusterState, now: float) -> None:
     """Execute all due moves. The same state and a later time give the same result."""
     for node, moment in sorted(state.ha_moves_at.items()):
-        if moment > now:
+        if moment > now or state.ha_disarmed:
             continue
         del state.ha_moves_at[node]
         for resource in state.ha_resources:
@@ -96,13 +96,14 @@ def status_rows(state: ClusterState, me: str) -> list[dict[str, Any]]:
         {"id": "quorum", "type": "quorum", "node": me, "status": ok, "quorate": int(quorate)}
     ]
     if state.release.shows_fencing:
+        armed = "disarmed" if state.ha_disarmed else "armed" if is_active(state) else "standby"
         rows.append(
             {
                 "id": "fencing",
                 "type": "fencing",
                 "node": me,
-                "status": "armed (CRM watchdog active)",
-                "armed-state": "armed",
+                "status": f"{armed} (CRM watchdog {'active' if armed == 'armed' else 'released'})",
+                "armed-state": armed,
             }
         )
     if not is_active(state):
@@ -124,11 +125,11 @@ def status_rows(state: ClusterState, me: str) -> list[dict[str, Any]]:
                 "id": f"lrm:{name}",
                 "type": "lrm",
                 "node": name,
-                "status": f"{name} ({_lrm_mode(state, name, node)}, {time.ctime(now)})",
+                "status": f"{name} ({_lrm_mode(state, name, node)}{_watchdog(state, name)}, {time.ctime(now)})",
                 "timestamp": now,
             }
         )
-    rows += [_service_row(resource) for resource in state.ha_resources]
+    rows += [_service_row(state, resource) for resource in state.ha_resources]
     return rows
 
 
@@ -156,14 +157,21 @@ def _lrm_mode(state: ClusterState, name: str, node: ClusterNode) -> str:
     return "active" if any(resource.node == name for resource in state.ha_resources) else "idle"
 
 
-def _service_row(resource: HaResource) -> dict[str, Any]:
+def _watchdog(state: ClusterState, name: str) -> str:
+    if not state.release.shows_fencing:
+        return ""
+    return f", watchdog {'active' if name in history.watched_nodes(state) else 'standby'}"
+
+
+def _service_row(state: ClusterState, resource: HaResource) -> dict[str, Any]:
+    shown = "freeze" if state.ha_disarmed and resource.state in ("started", "stopped") else resource.state
     return {
         "id": f"service:{resource.sid}",
         "type": "service",
         "sid": resource.sid,
         "node": resource.node,
-        "state": resource.state,
-        "crm_state": resource.state,
+        "state": shown,
+        "crm_state": shown,
         "request_state": resource.state,
         "status": f"{resource.sid} ({resource.node}, {resource.state})",
     }

@@ -27,11 +27,23 @@ def ha_manager(machine: Machine, words: list[str]) -> int:
                 amount = "not enough" if not rest else "too many"
                 return _die(f"400 {amount} arguments\n{MAINTENANCE} {verb} <node>")
             return _set_maintenance(machine, rest[0], enabled=verb == "enable")
+        case ["crm-command", "disarm-ha", "freeze"] | ["crm-command", "arm-ha"] if (
+            cluster_of(machine).read().release.shows_fencing
+        ):
+            return _set_disarmed(machine, disarmed=words[1] == "disarm-ha")
         case ["set", sid, "--state", wanted]:
             return _set_state(machine, sid, wanted)
         case []:
             return _die(f"ERROR: no command specified\n{USAGE.rstrip()}")
     return _die(f"ERROR: unknown command 'ha-manager {' '.join(words)}'\n{USAGE.rstrip()}")
+
+
+def _set_disarmed(machine: Machine, *, disarmed: bool) -> int:
+    with cluster_of(machine).edit() as state:
+        if not state.quorate:
+            return _die("cfs-lock 'domain-ha' error: no quorum!")
+        state.ha_disarmed = disarmed
+    return 0
 
 
 def _set_state(machine: Machine, sid: str, wanted: str) -> int:

@@ -66,7 +66,7 @@ def moment_of(state: ClusterState, now: float) -> Moment:
 
 def watched_nodes(state: ClusterState) -> tuple[str, ...]:
     """The running nodes with an HA service. They update their watchdog only while they have quorum."""
-    busy = {resource.node for resource in state.ha_resources}
+    busy = {one.node for one in state.ha_resources if one.state != "ignored" and not state.ha_disarmed}
     return tuple(name for name, node in state.nodes.items() if node.online and name in busy)
 
 

@@ -197,6 +197,7 @@ class ClusterState:
     guests: list[Guest] = Factory(list)
     ha_resources: list[HaResource] = Factory(list)
     ha_maintenance: list[str] = Factory(list)
+    ha_disarmed: bool = False
     ha_moves_at: dict[str, float] = Factory(dict)  # Unix times of pending moves by node
     ha_rules: list[HaRule] = Factory(list)
     storages: list[Storage] = Factory(lambda: [Storage(storage="local", content="iso,vztmpl,backup")])

@@ -42,6 +42,11 @@ fetch() {{
         [ "$old" = "$new" ] || echo "Inst $name ${{old:+[$old] }}($new Proxmox:stable [amd64])"
     done <"$repository" >"$offer/plan"
 }}
+download() {{
+    grep -qs '^Need to get [1-9]' "$offer/sizes" || return 0
+    sleep "$(cat "$offer/download-seconds" 2>/dev/null || echo 0)"
+    sed -i 's|^Need to get |&0 B/|' "$offer/sizes"
+}}
 case " $* " in
     *" update "*)
         [ ! -e "$offer/failure" ] || {{ cat "$offer/failure" >&2; exit 100; }}
@@ -54,7 +59,11 @@ case " $* " in
         exit 100;;
     *" -s dist-upgrade "*) plan; cat "$offer/plan" 2>/dev/null; exit 0;;
     *" --print-uris dist-upgrade "*) plan; cat "$offer/sizes" 2>/dev/null; exit 0;;
+    *" --download-only "*)
+        [ ! -e "$offer/download-failure" ] || {{ cat "$offer/download-failure" >&2; exit 100; }}
+        download; exit;;
     *" dist-upgrade "*)
+        download
         plan
         : >"$PROVD_ROOT/run/dpkg-runs"
         trap 'rm "$PROVD_ROOT/run/dpkg-runs"' EXIT

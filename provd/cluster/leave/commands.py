@@ -128,6 +128,15 @@ _MAINTENANCE = """\
 ha-manager crm-command node-maintenance "$2" "$1"
 """
 
+# Until the master has dropped the service, its node would start it again.
+_IGNORE = """\
+ha-manager set "$1" --state ignored || exit
+for _ in $(seq 30); do
+    grep -qsF "\\"$1\\"" "${PROVD_ROOT:-}/etc/pve/ha/manager_status" || break
+    sleep 1
+done
+"""
+
 NOT_RESTARTED = "it does not run any more"
 """In the output of `migrate_command`: the guest was shut down, and starts nowhere."""
 
@@ -191,7 +200,11 @@ def maintenance_command(node: str, *, on: bool) -> str:
 
 def ignore_command(sid: str) -> str:
     """HA then neither moves nor restarts the service."""
-    return shell('ha-manager set "$1" --state ignored', sid)
+    return shell(_IGNORE, sid)
+
+
+def manage_command(sid: str) -> str:
+    return shell('ha-manager set "$1" --state started', sid)
 
 
 def delnode_command(node: str) -> str:

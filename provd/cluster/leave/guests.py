@@ -7,6 +7,7 @@ HA leaves where they are. Guests that cannot migrate live are shut down to move,
 import math
 import re
 from collections.abc import Awaitable, Callable, Collection, Sequence
+from contextlib import suppress
 
 import trio
 from attrs import evolve
@@ -129,12 +130,12 @@ class GuestMigration:
             return
         [placement] = plan_return(found, context.node)
         _require_places([await _unless(objection, placement)], may_restart=may_restart)
-        if guest.vmid in found.services and not await self._maintenance_ends(context):
+        if guest.vmid in found.services and not await self.maintenance_ends(context):
             raise _not_migrated(guest, f"{context.node} is still in HA maintenance")
         if failure := await self._migrate(context, placement):
             raise _not_migrated(guest, f"{context.node}: {failure}")
 
-    async def _maintenance_ends(self, context: OperationContext) -> bool:
+    async def maintenance_ends(self, context: OperationContext) -> bool:
         """HA needs two rounds for that. Until then, it drops requests to migrate to the node."""
         with trio.move_on_after(SETTLE_SECONDS):
             pauses = Pauses(POLL_SECONDS)
@@ -143,6 +144,25 @@ class GuestMigration:
                     return True
                 await pauses.wait()
         return False
+
+    async def wait_for_ha(self, context: OperationContext, vmids: Collection[int]) -> frozenset[int]:
+        """Until HA has brought these guests back, or moves none any more. Returns those that stay away."""
+        away, pauses, limit = frozenset(vmids), Pauses(POLL_SECONDS), trio.current_time() + MIGRATION_SECONDS
+        if away:
+            names = ", ".join(map(str, sorted(away)))
+            await context.report(Event.OPERATION_WAITS, f"waiting until HA has brought these guests back: {names}")
+        with trio.move_on_after(SETTLE_SECONDS) as patience:
+            while away:
+                with suppress(ClusterFailed):
+                    services = [one for one in await self._admin.services(context.password) if one.vmid in away]
+                    busy = {one.vmid for one in services if one.state in ("migrate", "relocate", "starting")}
+                    here = {one.vmid for one in services if one.stays or one.node == context.node}
+                    away = frozenset(one.vmid for one in services) - (here - busy)
+                    if busy:
+                        patience.deadline = min(limit, trio.current_time() + SETTLE_SECONDS)
+                if away:
+                    await pauses.wait()
+        return away
 
     async def _read_away(self, context: OperationContext, vmids: Collection[int]) -> Migrations | None:
         """Like `_read`, for guests on other members. The host gets time to activate their storages."""

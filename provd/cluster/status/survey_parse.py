@@ -79,6 +79,7 @@ class ServiceRow:
     node: str = ""
     """Empty while it has no node."""
     state: str = ""
+    request_state: str = ""
 
 
 @frozen(kw_only=True)
@@ -294,7 +295,13 @@ def parse_disks(data: object, asked: str) -> tuple[Disk, ...]:
 def parse_ha_services(data: object, asked: str) -> tuple[HaService, ...]:
     """Parse `/cluster/ha/status/current`."""
     found = [parse(ServiceRow, row, asked) for row in rows(data, asked) if row.get("type") == "service"]
-    return tuple(HaService(sid=row.sid, node=row.node, state=row.state) for row in found)
+    return tuple(HaService(sid=row.sid, node=row.node, state=_state(row)) for row in found)
+
+
+def _state(row: ServiceRow) -> str:
+    """While HA is disarmed, it shows the same state for all services."""
+    is_off = row.state in ("freeze", "ignore") and row.request_state in ("stopped", "disabled", "ignored")
+    return row.request_state if is_off else row.state
 
 
 def parse_ha_maintenance(data: object, asked: str) -> frozenset[str]:

@@ -173,10 +173,11 @@ class _Planner:
                 return Placement(one.guest, Way.STAYS, f"{name} has too little free {what} ({sizes})")
         return option
 
-    def _rank(self, one: Migration, option: Placement) -> tuple[bool, bool, float]:
+    def _rank(self, one: Migration, option: Placement) -> tuple[bool, bool, bool, float]:
         shares = [one.needs.memory / max(self._memory[option.target], 1)]
         shares += [size / max(self._room[option.target, key], 1) for key, size in one.copied.items()]
-        return option.way is Way.RESTARTS, bool(option.missing), -max(shares) if self._tight else max(shares)
+        fit, is_outdated = -max(shares) if self._tight else max(shares), option.target in self._found.outdated
+        return option.way is Way.RESTARTS, bool(option.missing), is_outdated, fit
 
 
 def _reasons(options: Sequence[Placement]) -> str:

@@ -103,10 +103,17 @@ class MemberOptions(Protocol):
     @property
     def restart_hosts(self) -> bool: ...
 
+    @property
+    def shut_down_guests(self) -> bool: ...
+
+
+ROLLED = {Kind.REBUILD: "renewed", Kind.UPDATE: "updated", Kind.RESTART: "restarted"}
+"""The kinds that a renewal can have, each with what becomes of the cluster."""
+
 
 def title_of(kind: Kind) -> str:
     """What messages call a renewal with this kind of operation."""
-    return "the update of the cluster" if kind is Kind.UPDATE else "the renewal of the cluster"
+    return f"the {'renewal' if kind is Kind.REBUILD else kind} of the cluster"
 
 
 @frozen(kw_only=True)
@@ -119,6 +126,7 @@ class Renewal:
     restart_guests: bool = False
     restart_hosts: bool = True
     """False: an update only installs."""
+    shut_down_guests: bool = False
     restore: Restore = Restore.ESSENTIALS
     accept_untested: tuple[Untested, ...] = ()
     window: Window | None = None

@@ -5,6 +5,7 @@ from datetime import datetime
 
 from attrs import frozen
 
+from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.versions import is_older
 
 _KERNEL = re.compile(r"(?:proxmox-kernel|pve-kernel|linux-image)-\d+\.\d+\.\d+.*")
@@ -127,10 +128,35 @@ class UpdateReport:
 
 @frozen(kw_only=True)
 class Running:
-    """What works on a member. It must work again after a restart."""
+    """What works on a member. It must work again after an update or a restart. Each field needs a default."""
 
     boot_id: str
     stopped: tuple[str, ...] = ()
     """The services of the cluster that do not run."""
     working: tuple[str, ...] = ()
     """Like `storage local-zfs`."""
+    services: tuple[str, ...] = ()
+    """All that run."""
+    down: tuple[str, ...] = ()
+    """The services that have failed, or do not run although they are enabled."""
+    guests: tuple[int, ...] = ()
+    """Those that run. Afterwards they may do that on any member."""
+    unread: tuple[str, ...] = ()
+
+    def lost_in(self, later: "Running") -> list[str]:
+        return [
+            *(one for one in self.working if one not in later.working),
+            *(one for one in self.services if one in later.down),
+            *(f"guest {vmid}" for vmid in self.guests if vmid not in later.guests),
+        ]
+
+
+@frozen(kw_only=True)
+class Outlook:
+    """What an update or a restart would do to a member."""
+
+    restarts: bool = False
+    moved_with_restart: tuple[Guest, ...] = ()
+    """They restart on their way to another member, and again on their way back."""
+    shut_down: tuple[Guest, ...] = ()
+    """They are off while the member restarts."""

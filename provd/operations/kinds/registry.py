@@ -16,6 +16,7 @@ KINDS: Mapping[Kind, Definition] = {
     Kind.PROFILE: repair.PROFILE,
     Kind.REPAIR: repair.REPAIR,
     Kind.UPDATE: update.UPDATE,
+    Kind.RESTART: update.RESTART,
     Kind.MAINTENANCE: update.MAINTENANCE,
     Kind.RETURN: update.RETURN,
 }

@@ -1,4 +1,4 @@
-"""The update of a running member, and the start and end of a maintenance for work on its hardware."""
+"""The update or restart of a running member, and the start and end of a maintenance for work on its hardware."""
 
 from attrs import evolve
 
@@ -6,7 +6,7 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.hosts import Host
 from provd.domain.operations import Departure, Kind, Operation, OperationOptions
 from provd.operations.kinds.definition import Definition, Phase
-from provd.operations.steps import absence, ceph, guests, packages, replication, restart
+from provd.operations.steps import absence, ceph, fencing, guests, packages, reboot, replication, restart, shutdown, verify
 from provd.operations.steps.context import Services
 from provd.operations.steps.step import Step
 from provd.store.cluster import departures, safeguards, updates
@@ -14,6 +14,7 @@ from provd.store.host_changes import Change
 
 STARTED = {
     Kind.UPDATE: Event.UPDATE_STARTED,
+    Kind.RESTART: Event.RESTART_STARTED,
     Kind.MAINTENANCE: Event.MAINTENANCE_REQUESTED,
     Kind.RETURN: Event.MAINTENANCE_END_REQUESTED,
 }
@@ -26,13 +27,13 @@ def _start(
     assert options.member is not None, "the checks require it"
     departures.put(change.db, operation.id, Departure.of(options.member, options))
     safeguards.put(change.db, operation.id, options.safeguards)
-    updates.begin(change.db, operation.id, may_restart=options.may_restart)
+    updates.begin(change.db, operation.id, may_restart=options.may_restart, shut_down_guests=options.shut_down_guests)
     message = f"{operation.kind} started by {operation.started_by}"
     change.note(NewActivity(event=STARTED[operation.kind], message=message, host_id=host.id))
 
 
 def _if_restarted(*steps: Step) -> list[Step]:
-    """`DECIDE_RESTART` adds them."""
+    """`EXPECT_RESTART` and `DECIDE_RESTART` add them."""
     return [evolve(step, when=lambda _: False) for step in steps]
 
 
@@ -41,39 +42,66 @@ def _if_owed(step: Step) -> Step:
     return evolve(step, when=lambda it: it.options.drain and step.name in it.owed)
 
 
+def _always_if_owed(step: Step) -> Step:
+    return evolve(step, when=lambda it: step.name in it.owed)
+
+
+_EMPTYING = _if_restarted(shutdown.LEAVE_HA, restart.START_MAINTENANCE, absence.MOVE_RUNNING_GUESTS)
+"""They precede apt if a restart is expected, and follow it if one turns out to be due."""
+
+_RESTARTING = (
+    Phase(
+        "turn",
+        "Prepare to restart",
+        _if_restarted(replication.SUSPEND_REPLICATION, absence.HOLD_CEPH, fencing.DISARM_HA),
+    ),
+    Phase("restart", "Restart", _if_restarted(reboot.RESTART_MEMBER, reboot.WAIT_FOR_BOOT)),
+    Phase(
+        "return",
+        "Return to service",
+        [
+            verify.VERIFY_MEMBER,
+            *_if_restarted(reboot.CHECK_KERNEL),
+            _always_if_owed(shutdown.START_AGAIN),
+            _always_if_owed(fencing.ARM_HA),
+            _if_owed(ceph.END_NOOUT),
+            _if_owed(replication.RESUME_REPLICATION),
+            _if_owed(guests.END_MAINTENANCE_AND_WAIT),
+            _always_if_owed(shutdown.RETURN_TO_HA),
+            _if_owed(guests.RETURN_GUESTS),
+            _if_owed(ceph.WAIT_FOR_CEPH),
+        ],
+    ),
+)
+
 UPDATE = Definition(
     phases=[
         Phase(
             "packages",
             "Install updates",
-            [absence.WAIT_FOR_TURN, packages.CHECK_UPDATES, packages.INSTALL_UPDATES, restart.DECIDE_RESTART],
-        ),
-        Phase(
-            "turn",
-            "Prepare to restart",
-            _if_restarted(
-                restart.START_MAINTENANCE,
-                absence.MOVE_RUNNING_GUESTS,
-                replication.SUSPEND_REPLICATION,
-                absence.HOLD_CEPH,
-            ),
-        ),
-        Phase("restart", "Restart", _if_restarted(restart.RESTART_MEMBER, restart.WAIT_FOR_BOOT)),
-        Phase(
-            "return",
-            "Return to service",
             [
-                absence.VERIFY_MEMBER,
-                *_if_restarted(restart.CHECK_KERNEL),
-                _if_owed(ceph.END_NOOUT),
-                _if_owed(replication.RESUME_REPLICATION),
-                _if_owed(guests.END_MAINTENANCE),
-                _if_owed(guests.RETURN_GUESTS),
-                _if_owed(ceph.WAIT_FOR_CEPH),
+                absence.WAIT_FOR_TURN,
+                packages.CHECK_UPDATES,
+                packages.DOWNLOAD_UPDATES,
+                restart.EXPECT_RESTART,
+                *_EMPTYING,
+                packages.INSTALL_UPDATES,
+                restart.DECIDE_RESTART,
             ],
         ),
+        *_RESTARTING,
     ],
     on_start=_start,
+    strict=True,
+)
+
+RESTART = Definition(
+    phases=[
+        Phase("check", "Empty the member", [absence.WAIT_FOR_TURN, restart.CHECK_RESTART, *_EMPTYING]),
+        *_RESTARTING,
+    ],
+    on_start=_start,
+    strict=True,
 )
 
 MAINTENANCE = Definition(
@@ -101,10 +129,10 @@ RETURN = Definition(
             "Return to service",
             [
                 absence.WAIT_FOR_TURN,
-                absence.VERIFY_MEMBER,
+                verify.VERIFY_MEMBER,
                 _if_owed(ceph.END_NOOUT),
                 _if_owed(replication.RESUME_REPLICATION),
-                evolve(guests.END_MAINTENANCE, when=lambda _: True),
+                evolve(guests.END_MAINTENANCE_AND_WAIT, when=lambda _: True),
                 _if_owed(guests.RETURN_GUESTS),
                 evolve(ceph.WAIT_FOR_CEPH, when=lambda it: it.options.safeguards.ceph),
             ],

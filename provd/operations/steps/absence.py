@@ -1,4 +1,4 @@
-"""Prepares a member that stays in its cluster to be off for a while, and checks it afterwards."""
+"""Prepares a member that stays in its cluster to be off for a while."""
 
 from collections.abc import Iterator
 from functools import partial
@@ -23,12 +23,8 @@ from provd.system.polling import Pauses
 from provd.updates import commands
 from provd.updates.replies import parse_running
 
-ASK_SECONDS = 60.0
-POLL_SECONDS = 3.0
 READY_SECONDS = 1800.0
 """How long it waits until the cluster can do without the member."""
-SETTLE_SECONDS = 300.0
-"""How long the services and storages of a member may need after it answers."""
 
 
 async def _wait_for_turn(context: Context) -> None:
@@ -80,63 +76,6 @@ async def _confirm_empty(context: Context) -> str:
     return message
 
 
-async def read_running(context: Context) -> Running:
-    """Raises `ClusterFailed`, and `HostKeyMismatch`."""
-    try:
-        with trio.fail_after(ASK_SECONDS):
-            async with context.services.admin.open_node(context.node) as session:
-                return parse_running(await session.run(commands.running_command()))
-    except HostKeyMismatch:
-        raise
-    except (SshFailed, trio.TooSlowError) as exc:
-        raise ClusterFailed(str(exc) or f"{context.node} does not answer over SSH") from exc
-
-
-async def _problem(context: Context, before: Running | None) -> str:
-    """Why the member is not back yet. Raises `ClusterFailed`."""
-    node, running = context.node, await read_running(context)
-    if running.stopped:
-        return f"these services do not run: {', '.join(running.stopped)}"
-    cluster = await context.services.admin.cluster(None, avoid=_witness(context))
-    if (entry := cluster.node(node)) is None or not entry.online:
-        return "the cluster does not list it as online"
-    if not cluster.quorate:
-        return "the cluster has no quorum"
-    if missing := [one for one in (before.working if before else ()) if one not in running.working]:
-        return f"this worked before the restart: {', '.join(missing)}"
-    return ""
-
-
-def _witness(context: Context) -> str:
-    """The member that must not confirm the host. The only one of a cluster has to."""
-    return context.node if len(context.services.member_checks.pending.connection.remembered()) > 1 else ""
-
-
-async def _verify(context: Context) -> None:
-    node, admin = context.node, context.services.admin
-    before = context.fleet.store.read(lambda db: updates.progress(db, context.operation.id)).before_restart
-    pauses, problem = Pauses(POLL_SECONDS), "it does not answer"
-    with trio.move_on_after(SETTLE_SECONDS):
-        while problem:
-            try:
-                problem = await _problem(context, before)
-            except ClusterFailed as exc:
-                problem = str(exc)
-            if problem:
-                await pauses.wait()
-    if problem:
-        raise DeadlinePassed(
-            f"{node} does not work as a member after {duration(SETTLE_SECONDS)}: {problem}.",
-            advice=[f"Look at `journalctl -b` on {node}."],
-        )
-    entry = (await admin.cluster(None, avoid=_witness(context))).node(node)
-    if _witness(context) and entry is not None and entry.address is not None:
-        compare = partial(admin.compare_certificate, node, entry.address, None)
-        await wait_for_certificate(node, compare, partial(context.report, Event.JOIN_CERTIFICATE))
-    await context.report(Event.UPDATE_VERIFIED, f"{node} is online, and its services run")
-    await context.services.membership_lock.release(context.operation)
-
-
 WAIT_FOR_TURN = Step(name="wait_for_turn", title="Wait for other members", do=_wait_for_turn)
 MOVE_RUNNING_GUESTS = evolve(guests.MOVE_GUESTS, title="Move its running guests away")
 HOLD_CEPH = Step(
@@ -148,4 +87,3 @@ HOLD_CEPH = Step(
     on_cancel=_hold_on_cancel,
 )
 CONFIRM_EMPTY = Step(name=maintenance.CONFIRM, title="Verify that no guest runs", do=_confirm_empty)
-VERIFY_MEMBER = Step(name="verify_member", title="Verify it as a member", do=_verify)

@@ -3,6 +3,7 @@
 from collections.abc import Awaitable, Callable
 from functools import partial
 
+import trio
 from attrs import evolve, field, frozen
 
 from provd.absence.gate import Gate
@@ -18,7 +19,7 @@ from provd.cluster.ssh.host import RECONNECT_SECONDS, HostSsh, report_lost
 from provd.cluster.ssh.kept_login import KeptLogin
 from provd.cluster.ssh.temporary_key import TemporaryKeys
 from provd.config.provisioning import Config
-from provd.domain.errors import HostKeyMismatch, SshFailed
+from provd.domain.errors import ClusterFailed, HostKeyMismatch, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, Outcome
@@ -36,6 +37,8 @@ from provd.store import leftovers, operations, steps
 from provd.store.host_changes import Fleet
 from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed
+
+ASK_SECONDS = 90.0
 
 INSTALLED = (State.FIRST_BOOT, State.JOINING)
 """The new system runs, and has got the temporary SSH key."""
@@ -98,7 +101,7 @@ class Context(OperationContext):
         )
 
     async def include(self, *names: str) -> None:
-        """Add later steps to the plan, if this kind of operation has them."""
+        """Add steps to the plan, if this kind of operation has them."""
         await self.fleet.change(lambda change: steps.include(change.db, self.operation.id, *names))
 
     def owes(self, step: str) -> bool:
@@ -130,6 +133,27 @@ class Context(OperationContext):
         if old is None:
             return None
         return old_system.plan(self.host, old, snapshot.facts.restore, self.safeguards.archive_room)
+
+    @property
+    def witness(self) -> str:
+        """For `avoid` in a question about a running member."""
+        return self.services.admin.witness_avoids(self.node)
+
+    @property
+    def run_name(self) -> str:
+        """For the files of this operation on its host. A restored database uses the same numbers again."""
+        return f"{self.operation.id}-{self.operation.started_at:%Y%m%d%H%M%S}"
+
+    async def ask(self, command: str, stdin: bytes = b"", /, *, seconds: float = ASK_SECONDS) -> Completed:
+        """Run a command once on a member. Raises `ClusterFailed`, and `HostKeyMismatch`."""
+        try:
+            with trio.fail_after(seconds):
+                async with self.services.admin.open_node(self.node) as session:
+                    return await session.run(command, stdin)
+        except HostKeyMismatch:
+            raise
+        except (SshFailed, trio.TooSlowError) as exc:
+            raise ClusterFailed(str(exc) or f"{self.node} does not answer over SSH") from exc
 
     async def run(self, command: str, stdin: bytes = b"") -> Completed:
         """Run a command on the host, and again if the connection is lost. The caller sets the deadline.

@@ -3,8 +3,10 @@
 from collections.abc import Iterator
 from functools import partial
 
+from attrs import evolve
+
 from provd.cluster.leave.guests import GuestMigration
-from provd.domain.activity import Event
+from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed
 from provd.domain.operations import Guests
 from provd.operations.steps.context import Context
@@ -52,6 +54,25 @@ async def _end_maintenance_if_fit(context: Context) -> None:
         message = f"{context.node} stays in HA maintenance: {exc.reason.cause}"
         raise context.incomplete(Event.MAINTENANCE_REMAINS, message) from exc
     await _end_maintenance(context)
+
+
+async def has_left_maintenance(context: Context) -> bool:
+    """It waits for that. The only member of a cluster is never put there. Raises `ClusterFailed`."""
+    return not context.witness or await GuestMigration(context.services.admin).maintenance_ends(context)
+
+
+async def _end_maintenance_and_wait(context: Context) -> str:
+    migration = GuestMigration(context.services.admin)
+    try:
+        expected = await context.services.admin.displaced_from(context.node, context.password)
+    except ClusterFailed:
+        expected = frozenset()  # The next call reports it.
+    await _end_maintenance_if_fit(context)
+    if not (away := await migration.wait_for_ha(context, expected)):
+        return ""
+    message = f"HA leaves these guests on other members, for example because of a rule: {', '.join(map(str, sorted(away)))}"
+    await context.report(Event.GUEST_STAYS, message, Level.WARNING)
+    return message
 
 
 async def _undo_maintenance(context: Context) -> None:
@@ -102,6 +123,7 @@ END_MAINTENANCE = Step(
     do=_end_maintenance_if_fit,
     when=lambda it: it.joins and (_drains(it) or "end_maintenance" in it.owed),
 )
+END_MAINTENANCE_AND_WAIT = evolve(END_MAINTENANCE, do=_end_maintenance_and_wait)
 RETURN_GUESTS = Step(
     name=leftovers.RETURN_GUESTS,
     title="Move its guests back",

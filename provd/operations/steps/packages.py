@@ -14,10 +14,11 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
+from provd.operations.steps.verify import what_works
 from provd.store.cluster import updates
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
-from provd.updates import commands
+from provd.updates import commands, download
 from provd.updates.checks import check_updates
 from provd.updates.replies import Log, parse_log
 
@@ -63,6 +64,7 @@ async def wait_for_apt(context: Context) -> None:
 
 
 async def _check(context: Context) -> str:
+    await _wait_for_download(context)
     await wait_for_apt(context)
     found = await read_updates(context, refresh=True)
     checks = check_updates(context.node, found)
@@ -73,9 +75,29 @@ async def _check(context: Context) -> str:
     return f"packages to change: {len(found.packages)}"
 
 
-def _run_name(context: Context) -> str:
-    """A restored database uses the numbers of operations again."""
-    return f"{context.operation.id}-{context.operation.started_at:%Y%m%d%H%M%S}"
+async def _wait_for_download(context: Context) -> str:
+    """Returns apt's errors."""
+    has_waited = False
+    with trio.move_on_after(INSTALL_SECONDS):
+        while (errors := await download.outcome(context.run)) is None:
+            if not has_waited:
+                await context.report(Event.OPERATION_WAITS, f"waiting, because {context.node} downloads packages")
+            has_waited = True
+        return errors
+    raise DeadlinePassed(f"{context.node} still downloads packages after {duration(INSTALL_SECONDS)}.")
+
+
+async def _download(context: Context) -> str:
+    """Before any guest moves. An update of the cluster has begun this on all members at once."""
+    report = context.services.member_checks.pending.last(context.host)
+    found = report.updates if report is not None else ""
+    if isinstance(found, Updates) and not (found.packages and found.download):
+        return "it has all packages"
+    with trio.move_on_after(ANSWER_SECONDS):  # The next command reports a member that does not answer.
+        await download.begin(context.run)
+    if errors := await _wait_for_download(context):
+        raise UpdateFailed(f"apt could not download the packages of {context.node}: {errors}")
+    return ""
 
 
 def _logged(context: Context) -> int:
@@ -85,7 +107,7 @@ def _logged(context: Context) -> int:
 async def _read_log(context: Context, *, wait: bool = True) -> Log | None:
     """None: the installation has not started, or the member has restarted since."""
     with trio.move_on_after(ANSWER_SECONDS):
-        done = await context.run(commands.log_command(_run_name(context), _logged(context), wait=wait))
+        done = await context.run(commands.log_command(context.run_name, _logged(context), wait=wait))
         return None if done.exit_status == commands.NOT_STARTED else parse_log(done)
     raise DeadlinePassed(f"{context.node} has not answered over SSH for {duration(ANSWER_SECONDS)}")
 
@@ -103,6 +125,8 @@ async def _install(context: Context) -> str:
         refuse_if_blocked(check_updates(context.node, found))
         if not found.packages:
             return "there are none"
+        before = await what_works(context, with_guests=True)
+        await context.fleet.change(lambda change: updates.set_before_apt(change.db, context.operation.id, before))
         await context.owe(INSTALL_UPDATES.name, UNFINISHED)
         await start(context, found)
     return await finish(context, INSTALL_SECONDS)
@@ -122,7 +146,7 @@ async def start(context: Context, found: Updates, *, limited: bool = False) -> N
     await context.fleet.change(lambda change: updates.set_logged(change.db, context.operation.id, 0))
     needs_restart = any(one.acts_at_boot for one in found.packages)
     command = commands.start_command(
-        _run_name(context), found.digest, needs_restart=needs_restart, limited=limited
+        context.run_name, found.digest, needs_restart=needs_restart, limited=limited
     )
     with trio.move_on_after(ANSWER_SECONDS):  # The next command reports a member that does not answer.
         if (done := await context.run(command)).exit_status != 0:
@@ -152,7 +176,7 @@ async def _copy(context: Context, lines: Sequence[str]) -> None:
 
 async def _result(context: Context, state: str) -> str:
     node = context.node
-    said = (await context.run(commands.summary_command(_run_name(context)))).stdout
+    said = (await context.run(commands.summary_command(context.run_name))).stdout
     kept = re.findall(r"^Configuration file '(.*)'", said, re.MULTILINE)
     if kept:
         message = f"kept your version of {', '.join(kept)}. The new one ends in .dpkg-dist"
@@ -178,6 +202,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
 
 
 CHECK_UPDATES = Step(name="check_updates", title="Check the updates", do=_check, keeps_login=True)
+DOWNLOAD_UPDATES = Step(name="download_updates", title="Download the updates", do=_download, keeps_login=True)
 INSTALL_UPDATES = Step(
     name="install_updates",
     title="Install the updates",

@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from types import MappingProxyType
 
-from provd.domain.cluster.renewal import Renewal, Turn, Window
+from provd.domain.cluster.renewal import ROLLED, Renewal, Turn, Window
 from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId, OperationId
@@ -27,17 +27,16 @@ def start(
     restore: Restore = Restore.ESSENTIALS,
     accept_untested: Sequence[Untested] = (),
     restart_hosts: bool = True,
+    shut_down_guests: bool = False,
     unarchived: Mapping[HostId, frozenset[str] | None] = MappingProxyType({}),
 ) -> None:
     """Raises `Conflict` if there is an active one."""
     if (former := latest(db)) is not None and former.active:
-        raise Conflict(
-            f"the cluster is being {'updated' if former.kind is Kind.UPDATE else 'renewed'} already"
-        )
+        raise Conflict(f"the cluster is being {ROLLED[former.kind]} already")
     cursor = db.execute(
         "INSERT INTO renewals"
-        " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, restart_hosts)"
-        " VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+        " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, restart_hosts,"
+        " shut_down_guests) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
         (
             started_by,
             timestamp(at),
@@ -47,6 +46,7 @@ def start(
             restore,
             " ".join(accept_untested),
             restart_hosts,
+            shut_down_guests,
         ),
     )
     db.executemany(
@@ -70,6 +70,7 @@ def latest(db: Db) -> Renewal | None:
         ended_at=optional_moment(row["ended_at"]),
         restart_guests=bool(row["restart_guests"]),
         restart_hosts=bool(row["restart_hosts"]),
+        shut_down_guests=bool(row["shut_down_guests"]),
         window=Window.parse(row["window"]) if row["window"] else None,
         restore=Restore(row["restore"]),
         accept_untested=tuple(map(Untested, row["accept_untested"].split())),

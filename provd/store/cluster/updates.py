@@ -13,10 +13,19 @@ from provd.store.database import Db, moment, timestamp
 @frozen(kw_only=True)
 class Progress:
     may_restart: bool = False
+    shut_down_guests: bool = False
     logged_lines: int = 0
     """How many lines of apt's output are in the operation's log."""
+    before_apt: Running | None = None
+    """None: provd has not started apt."""
     before_restart: Running | None = None
     """None: provd has not requested a restart."""
+    next_kernel: str = ""
+    """The one that the restart is to start."""
+    old_kernel: str = ""
+    """The one to which the member returns if that fails. Empty: it tries no new kernel."""
+    reset_helps: bool = False
+    """A reset starts the old kernel."""
 
 
 def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
@@ -43,20 +52,40 @@ def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
     )
 
 
-def begin(db: Db, operation_id: OperationId, *, may_restart: bool) -> None:
-    db.execute("INSERT INTO updates (operation_id, may_restart) VALUES (?, ?)", (operation_id, may_restart))
+def outdated(db: Db) -> frozenset[str]:
+    """The hosts that had pending updates when they were asked last."""
+    rows = db.execute(
+        """SELECT hostname FROM pending_updates JOIN hosts ON id = host_id
+            WHERE json_array_length(report, '$.packages')"""
+    )
+    return frozenset(row["hostname"] for row in rows)
+
+
+def begin(db: Db, operation_id: OperationId, *, may_restart: bool, shut_down_guests: bool = False) -> None:
+    db.execute(
+        "INSERT INTO updates (operation_id, may_restart, shut_down_guests) VALUES (?, ?, ?)",
+        (operation_id, may_restart, shut_down_guests),
+    )
 
 
 def progress(db: Db, operation_id: OperationId) -> Progress:
     row = db.execute("SELECT * FROM updates WHERE operation_id = ?", (operation_id,)).fetchone()
     if row is None:
         return Progress()
-    before = row["before_restart"]
     return Progress(
         may_restart=bool(row["may_restart"]),
+        shut_down_guests=bool(row["shut_down_guests"]),
         logged_lines=row["logged_lines"],
-        before_restart=structure(json.loads(before), Running) if before else None,
+        before_apt=_running(row["before_apt"]),
+        before_restart=_running(row["before_restart"]),
+        next_kernel=row["next_kernel"],
+        old_kernel=row["old_kernel"],
+        reset_helps=bool(row["reset_helps"]),
     )
+
+
+def _running(text: str | None) -> Running | None:
+    return structure(json.loads(text), Running) if text else None
 
 
 def set_logged(db: Db, operation_id: OperationId, lines: int) -> None:
@@ -69,4 +98,24 @@ def set_before_restart(db: Db, operation_id: OperationId, running: Running) -> N
     db.execute(
         "UPDATE updates SET before_restart = coalesce(before_restart, ?) WHERE operation_id = ?",
         (json.dumps(asdict(running)), operation_id),
+    )
+
+
+def withdraw_restart(db: Db, operation_id: OperationId) -> None:
+    db.execute("UPDATE updates SET before_restart = NULL WHERE operation_id = ?", (operation_id,))
+
+
+def set_before_apt(db: Db, operation_id: OperationId, running: Running) -> None:
+    text = json.dumps(asdict(running))
+    db.execute("UPDATE updates SET before_apt = ? WHERE operation_id = ?", (text, operation_id))
+
+
+def set_next_kernel(db: Db, operation_id: OperationId, kernel: str) -> None:
+    db.execute("UPDATE updates SET next_kernel = ? WHERE operation_id = ?", (kernel, operation_id))
+
+
+def set_trial(db: Db, operation_id: OperationId, old_kernel: str, *, reset_helps: bool) -> None:
+    db.execute(
+        "UPDATE updates SET old_kernel = ?, reset_helps = ? WHERE operation_id = ?",
+        (old_kernel, reset_helps, operation_id),
     )

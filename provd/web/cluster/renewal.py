@@ -40,10 +40,13 @@ class RenewalView(TypedDict):
     restart_guests: bool
     restart_hosts: bool
     """false: an update only installs."""
+    shut_down_guests: bool
     restore: Restore
     accept_untested: Sequence[Untested]
     paused: str | None
     """Why it waits until an operator resumes it."""
+    waiting: str | None
+    """Why the next member does not start yet. That can end by itself."""
     hosts: Sequence[RenewedHostView]
 
 
@@ -133,9 +136,11 @@ def renewal_view(parts: Parts) -> RenewalView | None:
         "window": str(renewal.window) if renewal.window is not None else None,
         "restart_guests": renewal.restart_guests,
         "restart_hosts": renewal.restart_hosts,
+        "shut_down_guests": renewal.shut_down_guests,
         "restore": renewal.restore,
         "accept_untested": renewal.accept_untested,
         "paused": renewal.paused or None,
+        "waiting": (renewal.active and not renewal.paused and parts.cluster_renewer.wait.reason) or None,
         "hosts": [turn_view(turn) for turn in renewal.turns],
     }
 

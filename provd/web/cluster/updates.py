@@ -10,7 +10,7 @@ from provd.domain.cluster.updates import Updates
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation
 from provd.domain.text.wording import capitalized
-from provd.operations.start_update import ClusterUpdateRequest, MaintenanceRequest, UpdateRequest
+from provd.operations.start_update import ClusterRestartRequest, ClusterUpdateRequest, MaintenanceRequest, RestartRequest, UpdateRequest
 from provd.preflight.preflight import PreflightReport
 from provd.store.cluster import maintenance
 from provd.web.cluster.renewal import RenewalStatus, renewal_view
@@ -121,6 +121,33 @@ def blueprint(parts: Parts) -> Blueprint:
             return Accepted({"renewal": renewal_view(parts)})
         reports = [report for report, _ in await renewer.check(body, Kind.UPDATE)]
         return checked(reports, updates=True) or {"hosts": [check_view(parts, one) for one in reports]}
+
+    @api.post("/hosts/<id:host_id>/restart")
+    @endpoint
+    async def restart_host(
+        host_id: HostId, body: RestartRequest, *, dry_run: DryRun = False
+    ) -> Accepted[OperationView] | MemberCheckView | Response:
+        """Restart a member as an update would: its guests move away and back.
+
+        A restart that is blocked gets status 409 with the blocking `checks`.
+        """
+        if not dry_run:
+            return _started(await parts.restart_starter.start_member(host_id, g.actor, body))
+        report, _ = await parts.restart_starter.check_member(host_id, body)
+        return checked([report], updates=False) or check_view(parts, report)
+
+    @api.post("/cluster/restart")
+    @endpoint
+    async def restart_cluster(
+        body: ClusterRestartRequest, *, dry_run: DryRun = False
+    ) -> Accepted[RenewalStatus] | MemberCheckList | Response:
+        """Restart members one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
+        renewer = parts.cluster_renewer
+        if not dry_run:
+            await renewer.start(body, g.actor, Kind.RESTART)
+            return Accepted({"renewal": renewal_view(parts)})
+        reports = [report for report, _ in await renewer.check(body, Kind.RESTART)]
+        return checked(reports, updates=False) or {"hosts": [check_view(parts, one) for one in reports]}
 
     @api.post("/hosts/<id:host_id>/maintenance")
     @endpoint

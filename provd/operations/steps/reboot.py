@@ -1,0 +1,220 @@
+"""Restarts a member, waits for it, and looks at its kernel. The member keeps its entry in the cluster."""
+
+from collections.abc import Iterator
+from contextlib import suppress
+from functools import partial
+
+import trio
+
+from provd.cluster.leave.guests import SHUTDOWN_SECONDS
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.updates import Running
+from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch
+from provd.domain.machines.power import PowerAction, PowerFailed, PowerState
+from provd.domain.text.wording import duration
+from provd.operations.steps import absence, packages, shutdown, verify
+from provd.operations.steps.context import Context
+from provd.operations.steps.step import Step, Undo
+from provd.store import activity
+from provd.store.cluster import updates
+from provd.store.host_changes import Change
+from provd.system.polling import Pauses
+from provd.updates.boot import trial
+
+BOOT_SECONDS = 1800.0
+HANG_SECONDS = 900.0
+"""A slow server, the trial of a kernel without a network, and the boot after it all fit into this time."""
+OFFLINE_SECONDS = 60.0
+POLL_SECONDS = 2.0
+SLOW_SECONDS = 600.0
+"""For a command that writes to the boot partitions."""
+
+
+def progress_of(context: Context) -> updates.Progress:
+    return context.fleet.store.read(lambda db: updates.progress(db, context.operation.id))
+
+
+async def _has_restarted(context: Context, before: Running) -> bool:
+    """Raises `ClusterFailed`."""
+    return (await shutdown.restart_of(context).progress()).boot_id != before.boot_id
+
+
+async def _restart(context: Context) -> None:
+    """It holds the membership lock until the member is verified."""
+    node, restart = context.node, shutdown.restart_of(context)
+    if (before := progress_of(context).before_restart) is not None:  # provd was restarted.
+        try:
+            progress = await restart.progress()
+        except (ClusterFailed, HostKeyMismatch):
+            return
+        if progress.boot_id != before.boot_id or progress.has_begun:
+            return
+    running = before or await verify.what_works(context, with_guests=False)
+
+    def begin(change: Change) -> None:
+        updates.set_before_restart(change.db, context.operation.id, running)
+
+    apt_obstacle = partial(packages.apt_obstacle, context)
+    await context.services.gate.wait(context, begin, also=apt_obstacle, seconds=absence.READY_SECONDS)
+    await _arm(context)
+    guests = frozenset[int]()
+    if progress_of(context).shut_down_guests:
+        guests = await shutdown.owe_start(context, await restart.running_guests())
+    first = f"shutting down {', '.join(map(str, sorted(guests)))}, then " if guests else ""
+    await context.report(Event.HOST_RESTARTED, f"{first}restarting {node}")
+    with suppress(ClusterFailed):  # The restart can end the connection. The next step sees whether it did.
+        await restart.begin(running.boot_id, guests, SHUTDOWN_SECONDS)
+
+
+async def _arm(context: Context) -> None:
+    cluster = await context.services.admin.cluster(None, avoid=context.witness)
+    others = cluster.without_node(context.node).nodes
+    peers = [str(address) for one in others for address in (one.address, *one.links.values()) if address]
+    found = await trial.arm(partial(context.ask, seconds=SLOW_SECONDS), list(dict.fromkeys(peers)))
+    if found.is_unprotected:
+        message = f"if kernel {found.new_kernel} fails, {context.node} cannot return to {found.old_kernel} by itself"
+        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
+    elif found.state is trial.State.ARMED:
+        await context.fleet.change(
+            lambda change: updates.set_trial(
+                change.db, context.operation.id, found.old_kernel, reset_helps=found.reset_helps
+            )
+        )
+        message = f"{context.node} tries kernel {found.new_kernel}, and without a network returns to {found.old_kernel}"
+        await context.report(Event.UPDATE_NOTE, message)
+
+
+async def _withdraw(context: Context, before: Running) -> bool:
+    """False: it restarts, or has. Raises `ClusterFailed`."""
+    if not await shutdown.restart_of(context).withdraw(before.boot_id):
+        return False
+    await context.fleet.change(lambda change: updates.withdraw_restart(change.db, context.operation.id))
+    await trial.end(partial(context.ask, seconds=SLOW_SECONDS))
+    return True
+
+
+async def _is_offline(context: Context) -> bool:
+    """By the word of another member. Raises `ClusterFailed`."""
+    entry = (await context.services.admin.cluster(None, avoid=context.witness)).node(context.node)
+    return entry is None or not entry.online
+
+
+async def _undo_restart(context: Context) -> None:
+    """Keep the lock until the cluster has seen the member go, so that nobody counts on its vote."""
+    before, pauses = progress_of(context).before_restart, Pauses(POLL_SECONDS)
+    if before is None or context.has_done(WAIT_FOR_BOOT.name):
+        return
+    with trio.move_on_after(OFFLINE_SECONDS):
+        while True:
+            with suppress(ClusterFailed):
+                if context.witness and await _is_offline(context):
+                    return
+            with suppress(ClusterFailed, HostKeyMismatch):
+                if await _withdraw(context, before) or await _has_restarted(context, before):
+                    return
+            await pauses.wait()
+
+
+def _restart_on_cancel(context: Context) -> Iterator[str]:
+    if context.owes(shutdown.START_AGAIN.name):
+        yield f"{context.node} starts the guests that were shut down, at once or after its restart."
+
+
+async def _wait_for_boot(context: Context) -> None:
+    node, before = context.node, progress_of(context).before_restart
+    if before is None:  # provd was restarted after the refusal.
+        raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted")
+    pauses, seen, silent_since = Pauses(POLL_SECONDS), "it does not answer", trio.current_time()
+    await context.report(Event.OPERATION_WAITS, f"waiting until {node} has restarted")
+    with trio.move_on_after(BOOT_SECONDS) as patience:
+        while True:
+            try:
+                progress = await shutdown.restart_of(context).progress()
+            except HostKeyMismatch:
+                seen = "another SSH server answers, as one that asks for the passphrase of a disk"
+                silent_since = trio.current_time()
+            except ClusterFailed as exc:
+                seen = str(exc)
+                if trio.current_time() - silent_since >= HANG_SECONDS and await _reset_once(context):
+                    patience.deadline = trio.current_time() + BOOT_SECONDS
+            else:
+                if progress.boot_id != before.boot_id:
+                    return
+                if (progress.refusal or not progress.has_begun) and await _withdraw(context, before):
+                    why = progress.refusal or "it did not get the request"
+                    raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted, because {why}")
+                seen, silent_since = "it has not shut down", trio.current_time()
+                if progress.is_busy:  # Each guest has its own time limit.
+                    patience.deadline = trio.current_time() + BOOT_SECONDS
+            await pauses.wait()
+    raise DeadlinePassed(
+        f"{node} did not come back within {duration(BOOT_SECONDS)}.",
+        evidence=[f"seen last: {seen}"],
+        advice=list(_console_advice(context)),
+    )
+
+
+async def _reset_once(context: Context) -> bool:
+    """Only if that brings the old kernel. A member that provd merely cannot reach may run guests."""
+    power, host, read = context.services.network_start.power, context.host, context.fleet.store.read
+    was_reset = read(lambda db: activity.has_in(db, context.operation.id, [Event.HOST_RESET_AFTER_HANG]))
+    if was_reset or not progress_of(context).reset_helps:
+        return False
+    try:
+        if not (await _is_offline(context) if context.witness else not context.owes(shutdown.START_AGAIN.name)):
+            return False
+    except ClusterFailed:
+        return False
+    for driver in power.drivers(host):
+        with suppress(PowerFailed):
+            if await power.state(host, driver) is not PowerState.OFF:
+                await power.send(host, driver, PowerAction.RESET)
+                message = f"{context.node} hangs, and was reset through {driver.name} to start the old kernel"
+                await context.report(Event.HOST_RESET_AFTER_HANG, message, Level.WARNING)
+                return True
+    return False
+
+
+def _console_advice(context: Context) -> Iterator[str]:
+    progress = progress_of(context)
+    if not progress.old_kernel:
+        yield "Look at its console."
+    elif progress.reset_helps:
+        yield f"Look at its console, and reset it: it then starts kernel {progress.old_kernel}."
+    else:
+        yield f"Reset it at its console, and choose kernel {progress.old_kernel} in the boot menu."
+    if context.plans("disarm_ha"):
+        yield "Until it is back, the other members have no quorum, and cannot start guests."
+    yield f"Then {context.operation.kind} it again, or repair it."
+
+
+async def _check_kernel(context: Context) -> str:
+    node, ask = context.node, partial(context.ask, seconds=SLOW_SECONDS)
+    if (progress := progress_of(context)).before_restart is None:
+        return "it was not restarted"
+    found, now = await trial.read_trial(ask), await packages.read_updates(context, refresh=False)
+    if now.kernel == progress.old_kernel:
+        journal = f" Its journal says: {' '.join(found.journal)}" if found.journal else ""
+        pinned = ", which stays pinned until you run `proxmox-boot-tool kernel unpin`" * now.kernel_pinned
+        message = f"kernel {progress.next_kernel} did not work, so {node} has returned to {now.kernel}{pinned}."
+        failure = context.incomplete(Event.UPDATE_FELL_BACK, f"{message}{journal}")
+        await context.fleet.write_pending()
+        await trial.end(ask)
+        raise failure
+    await trial.end(ask)
+    # A pin for one boot has ended with that boot, so the next kernel can be another one by now.
+    if (expected := progress.next_kernel or now.next_kernel) not in ("", now.kernel):
+        message = f"{node} has restarted, but runs kernel {now.kernel} instead of {expected}: check its boot loader"
+        raise context.incomplete(Event.UPDATE_NOTE, message)
+    return now.kernel
+
+
+RESTART_MEMBER = Step(
+    name="restart_member",
+    title="Restart it when the cluster can do without it",
+    do=_restart,
+    undo=Undo(_undo_restart, OFFLINE_SECONDS + 5),
+    on_cancel=_restart_on_cancel,
+)
+WAIT_FOR_BOOT = Step(name="wait_for_boot", title="Wait until it has started", do=_wait_for_boot)
+CHECK_KERNEL = Step(name="check_kernel", title="Check its kernel", do=_check_kernel)

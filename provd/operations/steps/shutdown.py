@@ -1,0 +1,134 @@
+"""The guests that cannot move, and are shut down for a restart of their member.
+
+HA would stop its services hard after a while, or try to migrate them for ever. So it ignores them meanwhile.
+"""
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+
+import trio
+from attrs import evolve
+
+from provd.cluster.leave.commands import ignore_command, manage_command
+from provd.domain.activity import Event
+from provd.domain.errors import ClusterFailed, Incomplete
+from provd.domain.text.wording import duration
+from provd.operations.steps import autostart, guests
+from provd.operations.steps.context import Context
+from provd.operations.steps.step import Step, Undo
+from provd.store import leftovers
+from provd.store.host_changes import Change
+from provd.system.polling import Pauses
+from provd.updates.restart import Restart
+
+POLL_SECONDS = 2.0
+
+
+def restart_of(context: Context) -> Restart:
+    return Restart(context.ask, context.run_name, context.node)
+
+
+def _owed(context: Context, step: Step) -> Sequence[str]:
+    return context.fleet.store.read(lambda db: leftovers.owed_guests(db, context.host_id, step.name))
+
+
+async def owe_start(context: Context, vmids: frozenset[int]) -> frozenset[int]:
+    """Returns them with those that an earlier attempt has left off."""
+    if vmids:
+        await context.fleet.change(
+            lambda change: leftovers.owe_guests(change.db, context.host_id, START_AGAIN.name, map(str, vmids))
+        )
+    return frozenset(map(int, _owed(context, START_AGAIN)))
+
+
+async def _leave_ha(context: Context) -> str:
+    staying = {one.vmid for one in await context.services.gate.guests_to_shut_down(context)}
+    services = await context.services.admin.services_on(context.node, None, avoid=context.witness)
+    if sids := [one.sid for one in services if one.vmid in staying and not one.stays]:
+        await context.fleet.change(
+            lambda change: leftovers.owe_guests(change.db, context.host_id, RETURN_TO_HA.name, sids)
+        )
+    for sid in (owed := _owed(context, RETURN_TO_HA)):
+        await context.services.admin.run(ignore_command(sid))
+    return ", ".join(owed) or "HA manages none of them"
+
+
+async def _return_to_ha(context: Context) -> str:
+    if not (sids := _owed(context, RETURN_TO_HA)):
+        return "there are none"
+    try:
+        if context.owes(guests.END_MAINTENANCE.name) or not await guests.has_left_maintenance(context):
+            raise ClusterFailed(f"{context.node} is still in HA maintenance")
+        services = await context.services.admin.services_on(context.node, None, avoid=context.witness)
+        for one in services:  # The owner may have changed or removed one.
+            if one.sid in sids and one.state in ("ignored", "ignore"):
+                await context.services.admin.run(manage_command(one.sid))
+    except ClusterFailed as exc:
+        raise context.incomplete(Event.UPDATE_NOTE, f"HA still ignores {', '.join(sids)}: {exc}") from exc
+    return ", ".join(sids)
+
+
+async def _undo_leave(context: Context) -> None:
+    if context.owes(RETURN_TO_HA.name) and not context.owes(guests.END_MAINTENANCE.name):
+        with suppress(Incomplete):  # The leftover stays.
+            await _return_to_ha(context)
+            await context.resolve(RETURN_TO_HA.name)
+
+
+def _leave_on_cancel(context: Context) -> Iterator[str]:
+    if sids := ", ".join(_owed(context, RETURN_TO_HA)):
+        yield f"HA manages {sids} again once the maintenance of {context.node} has ended."
+
+
+async def _start_again(context: Context) -> str:
+    if not (wanted := frozenset(map(int, _owed(context, START_AGAIN)))):
+        return "none was shut down"
+    problems = [f"its guests did not start within {duration(autostart.START_SECONDS)}"]
+    with trio.move_on_after(autostart.START_SECONDS):
+        try:
+            problems = await _start(context, wanted)
+        except ClusterFailed as exc:
+            problems = [f"provd could not start its guests: {exc}"]
+    if problems:
+        raise context.incomplete(Event.GUEST_NOT_STARTED, "; ".join(problems))
+    names = ", ".join(map(str, sorted(wanted)))
+    await context.report(Event.GUEST_STARTED, f"the guests that were shut down run again: {names}")
+    return names
+
+
+async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
+    """The member starts them by itself. provd tries again those that have failed, perhaps for a late storage."""
+    restart, pauses, has_waited = restart_of(context), Pauses(POLL_SECONDS), False
+    while (progress := await restart.progress()).starts_guests or progress.is_busy:
+        if not has_waited:
+            await context.report(Event.OPERATION_WAITS, f"waiting until {context.node} has started its guests")
+        has_waited = True
+        await pauses.wait()
+    listed = await context.services.admin.guests(None, avoid=context.witness)
+    here = wanted & {one.vmid for one in listed if one.node == context.node}
+    said: Mapping[int, str] = {}
+    if off := here - await restart.running_guests():
+        patient = evolve(restart, run=partial(context.ask, seconds=autostart.START_SECONDS))
+        said = await patient.start_guests(off)
+        off -= await restart.running_guests()
+    failed = sorted(off)
+
+    # A repair must not start a guest that has run since, and that the owner has shut down.
+    def keep_failed(change: Change) -> None:
+        leftovers.resolve(change.db, context.host_id, START_AGAIN.name)
+        leftovers.owe_guests(change.db, context.host_id, START_AGAIN.name, map(str, failed))
+
+    await context.fleet.change(keep_failed)
+    return [f"guest {vmid} did not start: {said.get(vmid, 'see its task log')}" for vmid in failed]
+
+
+LEAVE_HA = Step(
+    name="leave_ha",
+    title="Take the guests that cannot move from HA",
+    do=_leave_ha,
+    undo=Undo(_undo_leave, 40),
+    on_cancel=_leave_on_cancel,
+)
+START_AGAIN = Step(name=leftovers.START_AGAIN, title="Start the guests that were shut down", do=_start_again)
+RETURN_TO_HA = Step(name=leftovers.RETURN_TO_HA, title="Give its guests back to HA", do=_return_to_ha)

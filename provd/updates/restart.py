@@ -1,0 +1,74 @@
+"""Shuts the guests of a member down, restarts it, and starts them again. All functions can be repeated."""
+
+import re
+from collections.abc import Collection, Mapping, Sequence
+from importlib.resources import files
+
+from attrs import frozen
+
+from provd.cluster.ssh.shell import shell
+from provd.domain.text.untrusted_json import one_line
+from provd.profile.scripts import Run
+from provd.updates.commands import HEAD, restart_command
+from provd.updates.replies import named_facts
+
+_SCRIPT = f'{HEAD}{files(__package__).joinpath("restart.sh").read_text()}main "$@"\n'
+
+
+@frozen(kw_only=True)
+class Progress:
+    boot_id: str
+    has_begun: bool
+    is_busy: bool
+    """Its guests are shutting down, or start again after a refusal."""
+    refusal: str
+    """Why it has not restarted, as a clause. Empty: it has, or still will."""
+    starts_guests: bool
+    """Its boot has not ended."""
+
+
+@frozen
+class Restart:
+    """All methods raise `ClusterFailed`."""
+
+    run: Run
+    name: str
+    node: str
+
+    async def running_guests(self) -> frozenset[int]:
+        return frozenset(map(int, re.findall(r"[0-9]{1,9}", "".join((await self._call("guests"))["guests"]))))
+
+    async def begin(self, boot_id: str, guests: Collection[int], seconds: float) -> None:
+        """No-op after that boot. Each guest may take `seconds`, and is never stopped hard.
+
+        If any guest still runs then, the member starts them again and stays on.
+        """
+        await self._call(
+            "begin", boot_id, self.node, _listed(guests), str(round(seconds)), restart_command(boot_id)
+        )
+
+    async def progress(self) -> Progress:
+        found = await self._call("state")
+        return Progress(
+            boot_id="".join(found["boot"]),
+            has_begun=bool(found["begun"]),
+            is_busy=bool(found["busy"]),
+            refusal=one_line(": ".join(reversed(found["refusal"]))),
+            starts_guests=bool(found["starting"]),
+        )
+
+    async def withdraw(self, boot_id: str) -> bool:
+        """False: it is too late."""
+        return bool((await self._call("withdraw", boot_id))["withdrawn"])
+
+    async def start_guests(self, guests: Collection[int]) -> Mapping[int, str]:
+        """In their configured order. Returns the errors that Proxmox VE has named."""
+        said = "\n".join((await self._call("start", self.node, _listed(guests)))["said"])
+        return {int(vmid): one_line(why) for vmid, why in re.findall(r" ([0-9]{1,9}) failed: (.*)", said)}
+
+    async def _call(self, verb: str, *words: str) -> Mapping[str, Sequence[str]]:
+        return named_facts(await self.run(shell(_SCRIPT, verb, self.name, *words)))
+
+
+def _listed(guests: Collection[int]) -> str:
+    return ",".join(map(str, sorted(guests)))
