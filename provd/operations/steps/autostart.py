@@ -4,6 +4,7 @@ pve-guests.service has run before the join, when the node had no guests.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from importlib.resources import files
 
 import trio
 
@@ -26,18 +27,7 @@ POLL_SECONDS = 2.0
 START_SECONDS = 1800.0
 """For all guests, with the delays of their start order."""
 
-# Prints each path that does not exist, or that lies in a mount of /etc/fstab that is not mounted.
-_ABSENT = """\
-r="${PROVD_ROOT:-}"
-is_there() {
-    [ -e "$r$1" ] || return
-    awk '$1 !~ /^#/ && $2 ~ /^\\/./ { print $2 }' "$r/etc/fstab" 2>/dev/null | while read -r target; do
-        target="$(printf '%s' "${target%/}" | sed 's/\\\\040/ /g')"
-        case "$1/" in "$target"/*) timeout 20 mountpoint -q "$r$target" || exit;; esac
-    done
-}
-for path; do is_there "$path" || printf '%s\\n' "$path"; done
-"""
+_ABSENT = files(__package__).joinpath("absent.sh").read_text()
 
 # startall keeps the start order, and succeeds even if a guest does not start.
 _START = """\
@@ -150,6 +140,7 @@ def needed_paths(guest: StoredGuest) -> Iterator[tuple[str, str]]:
 
 
 def absent_command(paths: Iterable[str]) -> str:
+    """Print those that are missing or not mounted. If the command fails, none counts as present."""
     return shell(_ABSENT, *paths)
 
 
