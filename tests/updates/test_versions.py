@@ -9,6 +9,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from deploy.lab.cluster.versions import STATUS
 from deploy.lab.machine import packages
 from fake_root import FakeRoot
 from provd.cluster.status.versions import installed_command, parse_installed
@@ -31,10 +32,12 @@ def paragraph(name, version, more):
     return f"Package: {name}\nVersion: {version}\nArchitecture: all\nInstalled-Size: 1\n{more}\n"
 
 
-def node_with_apt(directory, *, offered=("9.1", "9.2", "9.10"), installed="9.1", held="", pin=""):
+def node_with_apt(directory, *, offered=("9.1", "9.2", "9.10"), installed="9.1", held="", pin="", more=()):
+    """`more`: other offers, each with its name, version and further fields."""
     node = FakeRoot(directory)
     file = f"Filename: x.deb\nSize: 1\nSHA256: {'0' * 64}\n"
     index = "".join(paragraph(name, version, file) for name in NAMES for version in offered)
+    index += "".join(paragraph(name, version, fields + file) for name, version, fields in more)
     node.put("mirror/Packages", index)
     digest = hashlib.sha256(index.encode()).hexdigest()
     node.put(
@@ -57,6 +60,14 @@ def node_with_apt(directory, *, offered=("9.1", "9.2", "9.10"), installed="9.1",
         node.program(name)
     packages.boot_kernel(directory)
     return node
+
+
+async def plan_with_ceiling(node, wanted):
+    await node.run(commands.read_command(refresh=True))
+    own = parse_installed(await node.run(installed_command()))
+    offers = ceiling.parse_offers((await node.run(ceiling.offers_command(wanted))).stdout)
+    await node.run(ceiling.write_command(), ceiling.ceiling(wanted, offers, own.sources).encode())
+    return own, offers, parse_updates(await node.run(commands.read_command(refresh=False, limited=True)))
 
 
 def pin_of(name, version):
@@ -104,13 +115,33 @@ async def test_a_system_without_a_list_of_packages_is_not_up_to_date(tmp_path):
 )
 async def test_apt_stops_at_the_clusters_versions_and_obeys_the_owner(tmp_path, system, expected):
     node, wanted = node_with_apt(tmp_path, **system), dict.fromkeys(NAMES[:3], "9.2")
-    await node.run(commands.read_command(refresh=True))
-    own = parse_installed(await node.run(installed_command()))
-    offers = ceiling.parse_offers((await node.run(ceiling.offers_command(wanted))).stdout)
-    await node.run(ceiling.write_command(), ceiling.ceiling(wanted, offers, own.sources).encode())
-    found = parse_updates(await node.run(commands.read_command(refresh=False, limited=True)))
+    own, offers, found = await plan_with_ceiling(node, wanted)
     assert ({one.name: one.new for one in found.packages}, found.apt_errors) == (expected, ())
     assert (bool(own.held), bool(offers.pinned)) == ("held" in system, "pin" in system)
+
+
+@needs_apt
+@pytest.mark.parametrize(("theirs", "added"), [("6.14", []), ("6.17", ["6.17"]), ("7.0", ["7.0"])])
+async def test_the_default_kernel_brings_no_series_that_the_members_lack(tmp_path, theirs, added):
+    offers = [
+        offer
+        for kind in ("kernel", "headers")
+        for number, series in enumerate(("6.14", "6.17", "7.0"))
+        for offer in (
+            (f"proxmox-default-{kind}", f"2.{number}", f"Depends: proxmox-{kind}-{series}\n"),
+            (f"proxmox-{kind}-{series}", "1", ""),
+        )
+    ]
+    node = node_with_apt(tmp_path, offered=("9.1",), more=offers)
+    image = [
+        paragraph(name, version, f"{fields}Status: install ok installed\n")
+        for name, version, fields in offers
+        if "6.14" in name + fields
+    ]
+    node.put(STATUS, node.read(STATUS) + "".join(image))
+    _, _, found = await plan_with_ceiling(node, {"pve-manager": "9.1", f"proxmox-kernel-{theirs}": "1"})
+    expected = {f"proxmox-{kind}-{series}" for kind in ("kernel", "headers") for series in added}
+    assert ({one.name for one in found.packages if not one.old}, found.apt_errors) == (expected, ())
 
 
 @needs_apt
