@@ -50,12 +50,13 @@ def pvesh(machine: Machine, words: list[str]) -> int:
 
 
 def start_all(machine: Machine, vmids: list[str] | None = None) -> list[str]:
-    """Start the guests with `onboot` that HA does not manage. Returns the failures, which are only logged."""
+    """Start the guests with `onboot`, those of HA only if `vmids` names them. Returns the failures."""
     state, node, failures = cluster_of(machine).read(), machine.read().hostname, []
     managed = {one.sid.partition(":")[2] for one in state.ha_resources}
     for guest in state.guests:
         vmid = str(guest.vmid)
-        is_wanted = guest.config.get("onboot") == "1" and vmid in (vmids or [vmid]) and vmid not in managed
+        is_chosen = vmid not in managed if vmids is None else vmid in vmids
+        is_wanted = is_chosen and guest.config.get("onboot") == "1"
         try:
             if guest.node == node and is_wanted:
                 _change(machine, node, guest.type, ["start", vmid])
