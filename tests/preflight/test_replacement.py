@@ -7,6 +7,7 @@ from preflight.test_checks import GOOD, SURVEY, cluster, host
 from provd.cluster.replace.remains import StorageDefinition
 from provd.cluster.status.guest_config import Volume
 from provd.cluster.status.machine import Machine
+from provd.domain.cluster.cluster import HaService
 from provd.domain.cluster.fates import Place
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.hosts import Mac
@@ -58,6 +59,12 @@ def dead(members=None, life=None, candidate=None, **request):
         cards={},
         guests=(),
     )
+
+
+def with_service(state, members=None, node="pve3"):
+    facts = dead(members)
+    services = (HaService(sid="vm:100", node=node, state=state),)
+    return evolve(facts, survey=evolve(facts.survey, ha_services=services))
 
 
 def no_quorum(count, *offline, **more):
@@ -136,3 +143,21 @@ def test_old_names_move_to_the_cards_of_another_machine():
         for one in network.link_files(network.cards(moved), own).values()
     }
     assert pinned == {f"MACAddress={NEW_ONE}": "Name=lan", f"MACAddress={NEW_TWO}": "Name=san"}
+
+
+@pytest.mark.parametrize(
+    ("facts", "blocks"),
+    [
+        (with_service("recovery"), False),
+        (with_service("recovery", cluster(2)), False),
+        (with_service("fence", no_quorum(3, 2, 3)), False),
+        (with_service("fence"), True),
+    ],
+)
+def test_it_names_the_services_that_ha_starts_at_the_join(facts, blocks):
+    check = checks.ha(facts)
+    assert (check.blocks, "HA can start vm:100" in check.message) == (blocks, True)
+
+
+def test_services_that_ha_has_recovered_or_disabled_need_no_warning():
+    assert checks.ha(with_service("started", node="pve1")) is checks.ha(with_service("disabled")) is None

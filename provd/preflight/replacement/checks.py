@@ -244,20 +244,22 @@ def guests(facts: ReplacementFacts) -> Check | None:
 
 
 def ha(facts: ReplacementFacts) -> Check | None:
-    survey = facts.survey
-    if not isinstance(survey, Survey) or facts.member is None or facts.member.online:
+    survey, member = facts.survey, facts.member
+    if not isinstance(survey, Survey) or (member is not None and member.online):
         return None
-    if survey.ha_services is None:
+    if survey.ha_services is None and member is not None:
         return facts.newcomer.unreadable("ha", "provd could not read the HA services.", "ha_services")
-    waiting = [
-        str(one)
-        for one in survey.ha_services
-        if one.node == facts.member.name and one.state in ("started", "fence")
-    ]
-    if not waiting or survey.cluster is None or not survey.cluster.quorate:
-        return None
-    message = f"HA has not recovered {listed(waiting)} yet."
-    return blocked("ha", message, advice="That takes about three minutes. Check again then.")
+    own = [one for one in survey.ha_services or () if one.node.lower() == facts.name.lower()]
+    waiting = listed([str(one) for one in own if one.state in ("started", "fence")])
+    homeless = listed([str(one) for one in own if one.state in ("recovery", "fence")])
+    starts = f"HA can start {homeless} on {facts.name} as soon as it joins, before provd has checked it."
+    if waiting and member is not None and survey.cluster is not None and survey.cluster.quorate:
+        message = f"HA has not recovered {waiting} yet. {starts if homeless else ''}".strip()
+        return blocked("ha", message, advice="That takes about three minutes. Check again then.")
+    if homeless:
+        advice = "To prevent that, run `ha-manager set SERVICE --state disabled` once it is in `recovery`."
+        return warning("ha", starts, advice=advice)
+    return None
 
 
 def ceph(facts: ReplacementFacts) -> Check | None:
