@@ -44,7 +44,7 @@ async def match(parts, node, monkeypatch):
 
     async def match(wanted, key_lasts=timedelta(days=1)):
         async def read_wanted(_):
-            return wanted
+            return wanted, []
 
         monkeypatch.setattr(versions, "_read_wanted", read_wanted)
         services = SimpleNamespace(
@@ -96,3 +96,6 @@ async def test_a_system_with_unfinished_packages_does_not_go_on(node, match):
     with pytest.raises(UpdateFailed, match="apt failed") as caught:
         await match(NEWER)
     assert "dpkg --configure -a" in caught.value.reason.advice[0]
+    node.sh("rm -r /run/provd-update-*")  # A retry is another operation, which has not started apt.
+    with pytest.raises(UpdateFailed, match="has unfinished packages"):
+        await match(NEWER)

@@ -13,7 +13,7 @@ from deploy.lab.cluster.versions import STATUS
 from deploy.lab.machine import packages
 from fake_root import FakeRoot
 from provd.cluster.status.versions import installed_command, parse_installed
-from provd.domain.cluster.versions import Lag, is_older, lags, newest
+from provd.domain.cluster.versions import Lag, is_older, lags, may_lack_machine, newest
 from provd.domain.errors import ClusterFailed
 from provd.updates import ceiling, commands
 from provd.updates.checks import check_updates
@@ -88,6 +88,25 @@ def test_only_shared_packages_of_proxmox_can_be_behind():
     ]
     own = {"qemu-server": "9.1.9", "ceph-fuse": "19.2", "pve-manager": "9.2"}
     assert lags(own, newest(members)) == [Lag("qemu-server", "9.1.9", "9.1.10")]
+
+
+@pytest.mark.parametrize(
+    ("machine", "qemu_server", "expected"),
+    [
+        ("", "9.2", False),
+        ("pc-i440fx-9.2+pve1", "9.2", False),
+        ("pc-q35-10.1", "9.2", False),
+        ("pc-q35-10.1+pve1", "9.1", False),
+        ("pc-q35-10.1+pve1", "9.2", True),
+        ("pc-q35-10.2", "9.1", True),
+        ("virt-11.0", "9.1", True),
+    ],
+)
+def test_a_pinned_machine_type_needs_its_qemu_and_its_revision(machine, qemu_server, expected):
+    own = {"pve-qemu-kvm": "10.1.2-3", "qemu-server": "9.1"}
+    assert (
+        may_lack_machine(machine, own, {"pve-qemu-kvm": "11.0.0-1", "qemu-server": qemu_server}) is expected
+    )
 
 
 def test_the_headers_stop_at_the_version_of_their_kernel():

@@ -47,6 +47,20 @@ def newest(nodes: Iterable[Versions]) -> Versions:
     return found
 
 
+def may_lack_machine(machine: str, own: Versions, others: Versions) -> bool:
+    """Whether a node may be too old for a machine type like `pc-q35-10.1+pve1`, which the others run.
+
+    QEMU decides about the version, and qemu-server about the revision that follows it.
+    """
+    pinned = re.search(r"-(\d+\.\d+)[\d.]*(\+pve[1-9])?", machine)
+    if pinned is None:
+        return False
+    qemu = ".".join(_parts(own.get("pve-qemu-kvm", ""))[1].split(".")[:2])
+    if pinned[1] == qemu:
+        return bool(pinned[2] and lags(own, others, ["qemu-server"]))
+    return is_older(qemu, pinned[1])
+
+
 def is_older(one: str, other: str) -> bool:
     """By the rules of deb-version(7)."""
     for part, other_part in zip(_parts(one), _parts(other), strict=True):

@@ -8,8 +8,8 @@ from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed
 from provd.domain.operations import Guests
 from provd.operations.steps.context import Context
+from provd.operations.steps.lag import too_old_for
 from provd.operations.steps.step import Situation, Step, Undo
-from provd.operations.steps.versions import too_old_for
 from provd.store import leftovers
 
 

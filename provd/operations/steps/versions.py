@@ -10,10 +10,10 @@ from provd.cluster.ssh.shell import shell
 from provd.cluster.status.versions import Installed, installed_command, parse_installed
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Check
-from provd.domain.cluster.cluster import Cluster, Guest
+from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.updates import Updates
 from provd.domain.cluster.versions import RUN_MACHINES, Lag, Versions, lags, newest
-from provd.domain.errors import ClusterFailed, ProfileFailed, UpdateFailed
+from provd.domain.errors import ClusterFailed, ProfileFailed, Reason, UpdateFailed
 from provd.domain.text.wording import duration
 from provd.operations.steps import packages
 from provd.operations.steps.context import Context
@@ -62,6 +62,8 @@ async def _match(context: Context) -> str:
         return await _catch_up(context)
     except ClusterFailed as exc:
         message = f"provd could not compare the packages of {context.node} with those of the cluster: {exc}"
+        if context.owes(MATCH_VERSIONS.name):  # apt may have left a system that must not restart or join.
+            raise UpdateFailed(message) from exc
         raise context.incomplete(Event.UPDATE_NOTE, message) from exc
 
 
@@ -72,23 +74,26 @@ async def _catch_up(context: Context) -> str:
             obstacles = await _follow(context)
         else:
             await packages.wait_for_apt(context)  # That of an earlier attempt may still run.
-    wanted, own = await _read_wanted(context), await _read_installed(context)
+            await _prepare_restart(context)
+    wanted, unread = await _read_wanted(context)
+    own = await read_installed(context)
     if lags(own.versions, wanted) and not has_begun:
         has_begun, obstacles = await _install(context, own, wanted)
-        own = await _read_installed(context)
-    if behind := lags(own.versions, wanted):
-        obstacles = [*await _holds_and_pins(context, own, behind), *obstacles]
-        raise context.incomplete(Event.UPDATE_NOTE, _stays_behind(context.node, behind, obstacles))
-    if not has_begun:
-        return "it is not behind the other members"
+        own = await read_installed(context)
     if ahead := lags(wanted, own.versions, RUN_MACHINES):
-        newer = ", ".join(f"{one.name} {one.wanted}" for one in ahead)
+        newer = ", ".join(f"{one.name} {one.wanted} instead of {one.has}" for one in ahead)
         message = (
-            f"apt could not install the cluster's own versions, so {context.node} has the newer {newer}. "
+            f"{context.node} is newer than the cluster: it has {newer}. "
             "Virtual machines that start there may not migrate until you run `provd cluster update`"
         )
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
-    return f"updated to pve-manager {own.versions['pve-manager']}"
+    if behind := lags(own.versions, wanted):
+        obstacles = [*await _holds_and_pins(context, own, behind), *obstacles]
+        raise context.incomplete(Event.UPDATE_NOTE, _stays_behind(context.node, behind, obstacles))
+    result = "it is not behind the other members"
+    if has_begun:
+        result = f"updated to pve-manager {own.versions['pve-manager']}"
+    return f"{result}, but was not compared with {', '.join(unread)}" if unread else result
 
 
 async def _read_cluster(context: Context) -> Cluster:
@@ -110,23 +115,29 @@ async def _read_cluster(context: Context) -> Cluster:
     return await read()
 
 
-async def _read_wanted(context: Context) -> Versions:
-    """Members that do not answer are left out: one that has just joined is unreachable for a minute."""
-    found, failure = [], ClusterFailed("no other member is online")
+async def _read_wanted(context: Context) -> tuple[Versions, list[str]]:
+    """Also returns the members that did not answer: one that has just joined is unreachable for a minute."""
+    found, unread = [], {}
     for node in (await _read_cluster(context)).without_node(context.node).nodes:
+        if not node.online:
+            unread[node.name] = "it is offline"
+            continue
         try:
-            if node.online:
-                found.append(
-                    await context.services.admin.versions(node.name, context.password, avoid=context.node)
-                )
+            found.append(
+                await context.services.admin.versions(node.name, context.password, avoid=context.node)
+            )
         except ClusterFailed as exc:
-            failure = exc
+            unread[node.name] = str(exc)
+    reasons = "; ".join(f"{name}: {why}" for name, why in unread.items())
     if not found:
-        raise failure
-    return newest(found)
+        raise ClusterFailed(reasons or "it has no other member")
+    if unread:
+        message = f"provd could not compare the packages with those of {reasons}"
+        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
+    return newest(found), list(unread)
 
 
-async def _read_installed(context: Context) -> Installed:
+async def read_installed(context: Context) -> Installed:
     return parse_installed(await _run(context, installed_command()))
 
 
@@ -170,21 +181,27 @@ async def _plan(context: Context, own: Installed, wanted: Versions, *, limited: 
 
 
 async def _follow(context: Context) -> list[str]:
-    """Returns why apt has failed. If it has left packages unfinished, the system must not restart."""
+    """Returns why apt has failed."""
     failure = None
     try:
         await packages.finish(context, INSTALL_SECONDS)
     except UpdateFailed as exc:
         failure = exc.reason
+    await _prepare_restart(context, failure)
+    return [] if failure is None else [f"{': '.join([failure.cause, *failure.evidence]).rstrip('.')}."]
+
+
+async def _prepare_restart(context: Context, failure: Reason | None = None) -> None:
+    """Follows each run of apt. A system with unfinished packages must not restart or join."""
     found = parse_updates(await _run(context, commands.read_command(refresh=False)))
-    if failure is not None and found.is_unfinished:
+    if found.is_unfinished:
+        failure = failure or Reason(f"{context.node} has unfinished packages", evidence=found.apt_errors)
         advice = f"On {context.node}, read /var/log/apt/term.log, and run `dpkg --configure -a`."
         raise UpdateFailed(failure.cause, evidence=failure.evidence, advice=[advice])
     if found.next_kernel not in ("", found.kernel) and not found.kernel_pinned:
         await _keep_drivers(context, found)
-    if found.restart_due:
-        await _run(context, shell(HELPERS + "restart_wanted"))
-    return [] if failure is None else [f"{': '.join([failure.cause, *failure.evidence]).rstrip('.')}."]
+    if found.restart_due and (done := await _run(context, shell(HELPERS + "restart_wanted"))).exit_status:
+        raise ClusterFailed(done.last_lines)
 
 
 async def _keep_drivers(context: Context, found: Updates) -> None:
@@ -225,18 +242,6 @@ def _stays_behind(node: str, behind: Sequence[Lag], obstacles: Sequence[str]) ->
         f"{node} has older packages than the cluster: {', '.join(map(str, first))}{more}. {why} "
         "Then repair the host"
     )
-
-
-async def too_old_for(context: Context, guest: Guest) -> str:
-    """Why the host may not run this guest of another member. Raises `ClusterFailed`.
-
-    The owner can accept older packages by dismissing the leftover.
-    """
-    if guest.kind != "qemu" or guest.status == "stopped" or not context.owes(MATCH_VERSIONS.name):
-        return ""
-    theirs = await context.services.admin.versions(guest.node, context.password, avoid=context.node)
-    behind = lags((await _read_installed(context)).versions, theirs, RUN_MACHINES)
-    return f"{context.node} has {' and '.join(map(str, behind))}" if behind else ""
 
 
 def _on_cancel(context: Context) -> Iterator[str]:

@@ -1,0 +1,56 @@
+"""Keeps virtual machines away from a member whose QEMU is too old for them."""
+
+import re
+from collections.abc import Sequence
+
+from provd.cluster.replace import remains
+from provd.domain.cluster.cluster import Guest
+from provd.domain.cluster.versions import RUN_MACHINES, Lag, lags, may_lack_machine
+from provd.domain.errors import ClusterFailed
+from provd.operations.steps.boot import INSTALL
+from provd.operations.steps.context import Context
+from provd.operations.steps.versions import MATCH_VERSIONS, read_installed
+from provd.store import leftovers, steps
+
+
+async def too_old_for(context: Context, guest: Guest) -> str:
+    """Why the host may not run this guest of another member. Raises `ClusterFailed`.
+
+    A lag becomes a leftover, which the owner can repair, or accept by dismissing it.
+    """
+    if guest.kind != "qemu":
+        return ""
+    theirs = await context.services.admin.versions(guest.node, context.password, avoid=context.node)
+    own = (await read_installed(context)).versions
+    behind = lags(own, theirs, RUN_MACHINES)
+    if not behind or _is_accepted(context, behind):
+        return ""
+    reason = f"{context.node} has {' and '.join(map(str, behind))}"
+    if guest.status == "stopped":
+        machine = await _pinned_machine(context, guest)
+        if not may_lack_machine(machine, own, theirs):
+            return ""
+        reason = f"it has the machine type {machine}, and {reason}"
+    if not context.owes(MATCH_VERSIONS.name):
+        message = f"It has older packages than {guest.node}: {', '.join(map(str, behind))}."
+        await context.fleet.change(
+            lambda change: leftovers.put_failure(change.db, context.host_id, MATCH_VERSIONS.name, message)
+        )
+    return reason
+
+
+def _is_accepted(context: Context, behind: Sequence[Lag]) -> bool:
+    """A failed step has named these very versions, and the owner has dismissed the leftover since."""
+    if context.owes(MATCH_VERSIONS.name):
+        return False
+    named = "\n".join(context.fleet.store.read(lambda db: steps.failures(db, context.host_id, INSTALL.name)))
+    return all(re.search(rf"{re.escape(str(one))}(?![.+~-]?\w)", named) for one in behind)
+
+
+async def _pinned_machine(context: Context, guest: Guest) -> str:
+    """Empty: it starts with the newest machine type of its node."""
+    for one in await remains.read_guests(context.run, context.node, [guest.vmid]):
+        if one.vmid == guest.vmid:
+            found = re.search(r"(?:^|,)(?:type=)?([\w-]+-\d[\w.+]*)", one.config.settings.get("machine", ""))
+            return found[1] if found else ""
+    raise ClusterFailed(f"{context.node} does not have the configuration of guest {guest.vmid}")

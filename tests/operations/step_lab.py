@@ -1,0 +1,45 @@
+"""Takes single steps on a directory, with a real store and with stand-ins for the cluster."""
+
+from contextlib import nullcontext
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
+from attrs import frozen
+
+from fake_root import FakeRoot
+from provd.domain.lifecycle import State
+from provd.operations.steps.context import Context
+from provd.store import activity, leftovers, operations
+from web.page_lab import host_in
+
+
+@frozen(kw_only=True)
+class OnDirectory(Context):
+    machine: FakeRoot
+
+    async def run(self, command, stdin=b""):
+        return await self.machine.run(command, stdin)
+
+    async def with_password(self):
+        return self
+
+    def log(self):
+        return "\n".join(one.message for one in self.fleet.store.read(lambda db: activity.latest(db, 100)))
+
+    def leftovers(self):
+        found = self.fleet.store.read(lambda db: leftovers.of(db, self.host_id))
+        return {one.step: one.message for one in found}
+
+
+async def context_on(parts, machine):
+    """Of a rebuild of pve1, whose new system runs."""
+    host = await host_in(parts, State.FIRST_BOOT)
+    services = SimpleNamespace(
+        access=SimpleNamespace(creates=lambda _: False),
+        keys=SimpleNamespace(expiry=lambda _: None, ssh=lambda _: None),
+        deadlines=SimpleNamespace(deadline=lambda *_: nullcontext()),
+        admin=AsyncMock(),
+        membership_lock=AsyncMock(),
+    )
+    operation = parts.store.read(lambda db: operations.active_on(db, host.id))
+    return OnDirectory(fleet=parts.fleet, operation=operation, services=services, machine=machine)
