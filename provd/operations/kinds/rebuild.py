@@ -225,6 +225,13 @@ def _unless_joined(step: Step) -> Step:
     return evolve(step, when=lambda it: step.when(it) and join.JOIN.name not in it.done)
 
 
+def _start_guests_once(step: Step) -> Step:
+    """The owner may have shut guests down since they were started."""
+    if step is not autostart.START_GUESTS:
+        return step
+    return evolve(step, when=lambda it: step.when(it) and step.name not in it.done)
+
+
 READY = Phase(State.READY, "Ready")
 
 REBUILD = Definition(
@@ -249,7 +256,7 @@ REJOIN = evolve(
     REBUILD,
     phases=[
         _in_state(State.FIRST_BOOT, set_up.LOG_IN, *map(_unless_joined, BEFORE_JOIN)),
-        _in_state(State.JOINING, _unless_joined(join.JOIN), *AFTER_JOIN),
+        _in_state(State.JOINING, _unless_joined(join.JOIN), *map(_start_guests_once, AFTER_JOIN)),
         READY,
     ],
     on_start=_start_rejoin,

@@ -3,6 +3,7 @@
 pve-guests.service has run before the join, when the node had no guests.
 """
 
+import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from importlib.resources import files
 
@@ -13,19 +14,27 @@ from provd.cluster.replace import remains
 from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.operations import Kind
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.operations.steps import backups
+from provd.operations.steps.boot import INSTALL
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step
-from provd.store import operations
+from provd.store import leftovers, operations, steps
+from provd.store.cluster import safeguards
+from provd.store.database import Db
 from provd.system.polling import Pauses
 
 POLL_SECONDS = 2.0
 START_SECONDS = 1800.0
 """For all guests, with the delays of their start order."""
+LIST_SECONDS = 20.0
+
+_OWED = "These guests still have to start: "
+"""The leftover is the only record of them, so a repair reads their IDs from it."""
+_ALL_OWED = "Its guests that start at boot still have to start."
 
 _ABSENT = files(__package__).joinpath("absent.sh").read_text()
 
@@ -39,6 +48,44 @@ while [ $# -gt 0 ]; do
     shift 2
 done
 """
+
+
+async def owe_start(context: Context) -> None:
+    """Call this at the join, so that the guests are not forgotten if the operation ends early."""
+    if context.owes(START_GUESTS.name):  # That was about the system before this one.
+        await context.resolve(START_GUESTS.name)
+    if not context.plans(START_GUESTS.name) or _is_replaced(context):
+        return
+    try:
+        with trio.fail_after(LIST_SECONDS):
+            guests = await _starting_at_boot(context)
+    except (ClusterFailed, SshFailed, trio.TooSlowError):
+        await context.owe(START_GUESTS.name, _ALL_OWED)
+    else:
+        await _owe(context, (one.vmid for one in guests))
+
+
+async def _owe(context: Context, vmids: Iterable[int]) -> None:
+    if listed := ", ".join(map(str, sorted(vmids))):
+        await context.owe(START_GUESTS.name, f"{_OWED}{listed}.")
+
+
+def _owed(context: Context) -> frozenset[int] | None:
+    """None: the leftover does not name them."""
+    for one in context.fleet.store.read(lambda db: leftovers.of(db, context.host_id)):
+        if one.step == START_GUESTS.name and (found := re.match(rf"{_OWED}([\d, ]+)\.", one.message)):
+            return frozenset(map(int, found[1].split(",")))
+    return None
+
+
+def _given_up(context: Context) -> frozenset[int]:
+    """A retry or a repair takes them from the rebuild."""
+
+    def read(db: Db) -> frozenset[int]:
+        rebuild = steps.last_planned(db, context.host_id, INSTALL.name) or context.operation.id
+        return safeguards.of(db, rebuild).given_up
+
+    return context.fleet.store.read(read)
 
 
 async def _start(context: Context) -> str:
@@ -68,35 +115,46 @@ async def _start_ready(context: Context) -> tuple[str, list[str]]:
     guests = await _wanted(context)
     if not guests:
         return "", []
-    lacking, problems = await _wait_for_needs(context, guests), []
-    for vmid, names in lacking.items():
-        message = f"guest {vmid} was not started, because {context.node} lacks {names}"
-        if vmid in context.safeguards.given_up:
-            await context.report(Event.GUEST_NOT_STARTED, message, Level.WARNING)
-        else:
-            problems.append(message)
-    ready = [one for one in guests if one.vmid not in lacking]
-    if not ready:
-        return "", problems
-    done = await context.run(shell(_START, context.node, ",".join(str(one.vmid) for one in ready)))
-    failed = await _stopped(context, ready)
-    for guest in failed:
-        said = [line for line in done.stdout.splitlines() if f" {guest.vmid} failed: " in line]
-        why = "".join(said[-1:]).partition(" failed: ")[2] or done.last_lines or "see its task log"
-        problems.append(f"guest {guest.vmid} did not start: {one_line(why)}")
-    started = ", ".join(str(one.vmid) for one in ready if one not in failed)
+    await _owe(context, (one.vmid for one in guests))
+    # The members do not change any more, and other hosts must not wait for guests.
+    await context.services.membership_lock.release(context.operation)
+    lacking = await _wait_for_needs(context, guests)
+    problems = {n: f"guest {n} was not started, because {context.node} lacks {lacking[n]}" for n in lacking}
+    if ready := [one for one in guests if one.vmid not in lacking]:
+        problems |= await _start_all(context, ready)
+    started = ", ".join(str(one.vmid) for one in ready if one.vmid not in problems)
+    for vmid in sorted(_given_up(context) & problems.keys()):
+        await context.report(Event.GUEST_NOT_STARTED, problems.pop(vmid), Level.WARNING)
+    await _owe(context, problems)
     if started:
         await context.report(Event.GUEST_STARTED, f"started the guests that start at boot: {started}")
-    return started, problems
+    return started, list(problems.values())
 
 
-async def _wanted(context: Context) -> Sequence[StoredGuest]:
-    """HA starts its own services."""
-    guests = [
+async def _start_all(context: Context, guests: Sequence[StoredGuest]) -> Mapping[int, str]:
+    """Returns a sentence for each guest that did not start."""
+    vmids, problems = [str(one.vmid) for one in guests], {}
+    await context.report(Event.OPERATION_WAITS, f"waiting for these guests to start: {', '.join(vmids)}")
+    done = await context.run(shell(_START, context.node, ",".join(vmids)))
+    for guest in await _stopped(context, guests):
+        said = [line for line in done.stdout.splitlines() if f" {guest.vmid} failed: " in line]
+        why = "".join(said[-1:]).partition(" failed: ")[2] or done.last_lines or "see its task log"
+        problems[guest.vmid] = f"guest {guest.vmid} did not start: {one_line(why)}"
+    return problems
+
+
+async def _starting_at_boot(context: Context) -> Sequence[StoredGuest]:
+    return [
         one
         for one in await remains.read_guests(context.run, context.node)
         if one.config.settings.get("onboot") == "1" and one.config.settings.get("template") != "1"
     ]
+
+
+async def _wanted(context: Context) -> Sequence[StoredGuest]:
+    """HA starts its own services. A guest that is no longer owed may be off on purpose."""
+    owed = _owed(context)
+    guests = [one for one in await _starting_at_boot(context) if owed is None or one.vmid in owed]
     if not guests:
         return []
     password = (await context.with_password()).password
@@ -114,6 +172,7 @@ async def _stopped(context: Context, guests: Sequence[StoredGuest]) -> Sequence[
 async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Mapping[int, str]:
     """Returns what each guest still lacks. provd does not wait for guests that were given up."""
     deadline, pauses = trio.current_time() + SETTLE_SECONDS, Pauses(POLL_SECONDS)
+    given_up, reported = _given_up(context), ""
     while True:
         _, volumes = await backups.read_guests_and_volumes(context)
         needs = {one.vmid: dict(needed_paths(one)) for one in guests}
@@ -126,8 +185,12 @@ async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Ma
             names += [name for path, name in needs[guest.vmid].items() if path in done.stdout.splitlines()]
             if names:
                 lacking[guest.vmid] = one_line(" and ".join(names))
-        if lacking.keys() <= set(context.safeguards.given_up) or trio.current_time() >= deadline:
+        awaited = "; ".join(f"guest {n} needs {names}" for n, names in lacking.items() if n not in given_up)
+        if not awaited or trio.current_time() >= deadline:
             return lacking
+        if awaited != reported:
+            await context.report(Event.OPERATION_WAITS, f"waiting, because {awaited}")
+        reported = awaited
         await pauses.wait()
 
 
@@ -144,10 +207,18 @@ def absent_command(paths: Iterable[str]) -> str:
     return shell(_ABSENT, *paths)
 
 
+def _on_cancel(context: Context) -> Iterator[str]:
+    if context.owes(START_GUESTS.name):
+        first = "mark it as ready and " if context.has_temporary_key else ""
+        yield f"Guests that have not started on {context.node} stay off until you {first}repair it."
+
+
+# It precedes the removal of the temporary key, because provd may have no other key for the host.
 START_GUESTS = Step(
     name="start_guests",
     title="Start the guests that start at boot",
     do=_start,
     when=lambda it: it.joins and (it.is_member or it.pinned),
     keeps_login=True,
+    on_cancel=_on_cancel,
 )

@@ -18,6 +18,7 @@ from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import State
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
+from provd.operations.steps.autostart import owe_start
 from provd.operations.steps.context import Context
 from provd.operations.steps.guests import END_MAINTENANCE
 from provd.operations.steps.qdevice import plan_connection
@@ -75,6 +76,7 @@ async def _join(context: Context) -> None:
     await joiner.acquire_lock(context)  # It has the lock, unless an earlier release began this join.
     with join_deadline(context):
         await joiner.run(context, context.ssh, await _links(context))
+    await owe_start(context)
 
 
 async def _finish(context: Context) -> None:

@@ -21,6 +21,10 @@ def update_members(world):
         versions.set_installed(world.cluster.machine_root(name), NEWER)
 
 
+def running(world):
+    return [one.vmid for one in world.cluster.read().guests if one.status == "running"]
+
+
 async def leftovers(world, host):
     found = await world.call("GET", f"/api/hosts/{host['id']}/leftovers")
     return {one["step"]: one["message"] for one in found["leftovers"]}
@@ -36,6 +40,9 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=vmid, node="pve3") for vmid in (100, 101)]
             state.guests.append(Guest(vmid=102, node="pve3", status="stopped"))
+            state.guests.append(
+                Guest(vmid=103, node="pve3", status="stopped", config={"machine": "pc-q35-11.0"})
+            )
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         assert (await world.until_over(await world.rebuild(host, drain=True)))["outcome"] == "done"
         left, cluster = await leftovers(world, host), world.cluster.read()
@@ -43,6 +50,7 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
         for step, vmid in (("end_maintenance", 100), ("return_guests", 101)):
             assert f"{vmid} (guest{vmid}) cannot move" in left[step]
             assert "pve3 has pve-qemu-kvm 10.1.2-3 instead of 11.0.0-1" in left[step]
+        assert "it has the machine type pc-q35-11.0" in left["return_guests"]
         assert [one.vmid for one in cluster.guests if one.node == "pve3"] == [102]
         assert cluster.ha_maintenance == ["pve3"]
 
@@ -99,11 +107,34 @@ async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_gu
         assert (over["outcome"], over["hostname"]) == ("done", "pve3")
         assert world.member_states() == {"pve1": True, "pve2": True, "Pve3": True}
         assert (versions.installed(machine.root), running_kernel(machine.root)) == (NEWER, NEW_KERNEL)
-        assert [one.vmid for one in world.cluster.read().guests if one.status == "running"] == [100]
+        assert running(world) == [100]
         [(step, message)] = (await leftovers(world, host)).items()
         assert step == "start_guests"
         assert "guest 101 was not started, because Pve3 lacks the bridge vmbr7" in message
 
         (machine.root / "sys/class/net/vmbr7").mkdir()
+        with world.cluster.edit() as state:
+            state.guests[0].status = "stopped"  # The owner shuts it down.
         assert (await repair(world, host))["outcome"] == "done"
-        assert [one.vmid for one in world.cluster.read().guests if one.status == "running"] == [100, 101]
+        assert running(world) == [101]
+
+
+async def test_guests_that_wait_hold_no_lock_and_start_in_a_repair_after_a_cancellation(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+        config = {"onboot": "1", "net0": "virtio=BC:24:11:00:00:02,bridge=vmbr7"}
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve3", status="stopped", config=config))
+        operation = await world.rebuild(host, force="pve3")
+        with trio.fail_after(TIMEOUT):
+            while not world.rows("SELECT 1 FROM steps WHERE name = 'join' AND outcome = 'done'"):
+                await trio.sleep(0.05)
+            assert world.rows("SELECT step FROM leftovers") == [("start_guests",)]
+            while not world.rows("SELECT 1 FROM activity WHERE message LIKE '%100 needs the bridge vmbr7'"):
+                await trio.sleep(0.05)
+        assert world.rows("SELECT * FROM locks WHERE name NOT LIKE 'host/%'") == []
+        await world.call("POST", f"/api/operations/{operation['id']}/cancel")
+        assert await leftovers(world, host) == {"start_guests": "These guests still have to start: 100."}
+        await world.call("POST", f"/api/hosts/{host['id']}/ready")
+        (machine.root / "sys/class/net/vmbr7").mkdir()
+        assert (await repair(world, host))["outcome"] == "done"
+        assert (running(world), await leftovers(world, host)) == ([100], {})
