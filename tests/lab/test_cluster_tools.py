@@ -13,8 +13,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from deploy.lab.cluster import Cluster, Machine, install_pve_tools, stop_daemons
+from deploy.lab.cluster.guests import start_all
 from deploy.lab.cluster.options import Usage, parse
 from deploy.lab.cluster.program_server import program_server
+from deploy.lab.cluster.state import Guest, HaResource
 from lab.cluster_lab import MEMBER, NEWCOMER, PASSWORD, Lab, open_lab
 from timeouts import TIMEOUT
 
@@ -398,3 +400,13 @@ def test_member_root(tmp_path: Path) -> None:
     assert (root / "etc/pve/local/pve-ssl.pem").read_bytes() == (
         cluster.pve / "nodes/pve1/pve-ssl.pem"
     ).read_bytes()
+
+
+async def test_startall_starts_a_service_of_ha_only_if_it_is_named(lab: Lab) -> None:
+    machine = Machine(lab.member)
+    node = machine.read().hostname
+    with lab.cluster.edit() as state:
+        state.guests.append(Guest(vmid=100, node=node, status="stopped", config={"onboot": "1"}))
+        state.ha_resources.append(HaResource(sid="vm:100", node=node))
+    for vmids, status in ((None, "stopped"), (["100"], "running")):
+        assert (start_all(machine, vmids), lab.cluster.read().guests[-1].status) == ([], status)
