@@ -314,7 +314,11 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 ),
                 cluster_renewer=ClusterRenewer(
                     fleet=fleet,
-                    starters={Kind.REBUILD: rebuild_starter, Kind.UPDATE: update_starter, Kind.RESTART: restart_starter},
+                    starters={
+                        Kind.REBUILD: rebuild_starter,
+                        Kind.UPDATE: update_starter,
+                        Kind.RESTART: restart_starter,
+                    },
                     download=pending_updates.download,
                     passwords=passwords,
                     protection=protection,

@@ -36,7 +36,7 @@ class Away:
     reopened: frozenset[str] = frozenset()
     """provd has just ended their HA maintenance."""
     outdated: frozenset[str] = frozenset()
-    """They have pending updates, so guests rather move to others."""
+    """They have pending updates."""
 
     @classmethod
     def read(cls, db: Db, *, except_for: OperationId | None = None) -> "Away":

@@ -37,6 +37,8 @@ class Absence:
     """What provd does with its guests first."""
     shuts_down: bool = False
     """Running guests that cannot move are shut down, and start again after the restart."""
+    is_updated: bool = False
+    """It comes back with the newest packages."""
     keep_entry: bool = False
     """It leaves the cluster, but its vote stays expected."""
     erases: bool = False

@@ -60,6 +60,7 @@ def absence_of(context: OperationContext) -> Absence:
         purpose=purpose,
         guests=departure.guests,
         shuts_down=read(lambda db: updates.progress(db, context.operation.id)).shut_down_guests,
+        is_updated=context.operation.kind is Kind.UPDATE,
         keep_entry=departure.keep_entry,
         erases=purpose is Purpose.REBUILD
         or read(lambda db: wipes.find(db, context.operation.id)) is not None,

@@ -52,7 +52,9 @@ def plan_guests(
         staying = [one for one in here if _may_stay(places, one)]
         is_unread = isinstance(found, str) and facts.moves_guests(absence)
         down = [one for one in here if one not in staying and _may_shut_down(absence, one) and not is_unread]
-        return GuestPlan(staying=staying, shut_down=down, left=[one for one in here if one not in staying + down])
+        return GuestPlan(
+            staying=staying, shut_down=down, left=[one for one in here if one not in staying + down]
+        )
     wanted = {one.vmid for one in here}
     each = [_with_ties(places, one) for one in found.each if one.guest.vmid in wanted]
     staying = [one.guest for one in each if _may_stay(places, one.guest) and _need_not_move(places, one)]
@@ -60,17 +62,27 @@ def plan_guests(
     survey = facts.member_survey
     services = () if after_ha or survey is None else survey.ha_services or ()
     by_ha = {one.vmid for one in services if not one.stays}
-    outdated = frozenset(name for name in facts.targets if name.lower() in facts.away.outdated)
-    down = []
+    last, down = _last_choice(absence, facts), []
     while True:
         moving = [one for one in each if one.guest not in (*staying, *busy, *down)]
-        moves = plan(evolve(found, each=moving, outdated=outdated), facts.targets, by_ha=by_ha, refusals=refusals)
+        moves = plan(
+            evolve(found, each=moving, last_choice=last), facts.targets, by_ha=by_ha, refusals=refusals
+        )
         stuck = [one.guest for one in moves if one.way is Way.STAYS and _may_stay(places, one.guest)]
-        held = [one.guest for one in moves if _may_shut_down(absence, one.guest) and _is_held(places, one, down)]
+        held = [
+            one.guest for one in moves if _may_shut_down(absence, one.guest) and _is_held(places, one, down)
+        ]
         if not stuck and not held:
             return GuestPlan(moves=moves, staying=staying, shut_down=down, busy=busy)
         staying += stuck
         down += held
+
+
+def _last_choice(absence: Absence, facts: AbsenceFacts) -> frozenset[str]:
+    """Proxmox VE supports no migration to older packages, and the guests also have to return."""
+    outdated = frozenset(name for name in facts.targets if name.lower() in facts.away.outdated)
+    stays_outdated = facts.name.lower() in facts.away.outdated and not (absence.is_updated or absence.leaves)
+    return frozenset(facts.targets) - outdated if stays_outdated else outdated
 
 
 def _may_shut_down(absence: Absence, guest: Guest) -> bool:

@@ -116,10 +116,10 @@ def without_quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
         case Fencing.ALWAYS_ARMED:
             return impossible(
                 NO_QUORUM,
-                f"HA would reset the other members while {facts.name} restarts, because they have no quorum. "
-                "It can only be disarmed from Proxmox VE 9.2 on.",
-                advice=f"{MORE_VOTES} Or set all HA services to `ignored`, and wait until `ha-manager status` "
-                "shows the master and all members as idle.",
+                f"HA would reset the other members while {facts.name} restarts, because they have no "
+                "quorum. It can only be disarmed from Proxmox VE 9.2 on.",
+                advice=f"{MORE_VOTES} Or set all HA services to `ignored`, and wait until "
+                "`ha-manager status` shows the master and all members as idle.",
             )
     return unknown(NO_QUORUM, "provd could not read whether HA is armed.", str(facts.fencing), "Check again.")
 

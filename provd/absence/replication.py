@@ -27,7 +27,9 @@ def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
     names, evidence = listed([job.id for job in jobs]), listed([str(job) for job in jobs], 20)
     if not absence.leaves:
         message = f"The replicas of these jobs age while {name} is off: {names}."
-        return (ok if absence.purpose is Purpose.RESTART else warning)(NAME, f"{message} provd completes them afterwards.")
+        return (ok if absence.purpose is Purpose.RESTART else warning)(
+            NAME, f"{message} provd completes them afterwards."
+        )
     if absence.purpose is Purpose.REMOVAL and facts.is_online:
         # Proxmox VE can only remove a replica while its node is online.
         advice = "Remove them first with `pvesr delete JOBID`."

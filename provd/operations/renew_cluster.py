@@ -262,7 +262,7 @@ class ClusterRenewer:
             await self.fleet.change(lambda change: _note(change, Event.CLUSTER_RENEWAL_WAITS, message))
 
     def _doubt(self, survey: Survey, host: Host) -> str:
-        """An attempt that failed may have left the host in maintenance, and HA disarmed. The next one ends that."""
+        """A failed attempt may have left the host in maintenance, and HA disarmed. The next one ends that."""
         owed = self.fleet.store.read(lambda db: leftovers.steps(db, host.id))
         if survey.ha_maintenance and maintenance.END in owed:
             others = frozenset(one for one in survey.ha_maintenance if one.lower() != host.hostname)

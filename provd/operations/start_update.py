@@ -88,7 +88,9 @@ class RestartStarter:
         found = await self.checks.restart(host_id, _choice(options))
         return found.report, found.facts
 
-    async def start_member(self, host_id: HostId, by: str, options: RestartRequest | MemberOptions) -> Operation:
+    async def start_member(
+        self, host_id: HostId, by: str, options: RestartRequest | MemberOptions
+    ) -> Operation:
         """Raises `BlockedByChecks`."""
         found = await self.checks.restart(host_id, _choice(options))
         return await _start(self.operations, Kind.RESTART, found, by, drain=found.drains, restart=True)
@@ -111,7 +113,9 @@ class UpdateStarter:
     ) -> Operation:
         """Raises `BlockedByChecks`, like the following methods."""
         found = await self.check(host_id, options)
-        return await _start(self.operations, Kind.UPDATE, found, by, drain=found.drains, restart=options.restart_hosts)
+        return await _start(
+            self.operations, Kind.UPDATE, found, by, drain=found.drains, restart=options.restart_hosts
+        )
 
     async def start_maintenance(self, host_id: HostId, by: str, request: MaintenanceRequest) -> Operation:
         found = await self.checks.start_maintenance(host_id, restart_guests=request.restart_guests)
@@ -122,7 +126,13 @@ class UpdateStarter:
 
 
 async def _start(
-    operations: Operations, kind: Kind, found: CheckedMember, by: str, *, drain: bool = True, restart: bool = False
+    operations: Operations,
+    kind: Kind,
+    found: CheckedMember,
+    by: str,
+    *,
+    drain: bool = True,
+    restart: bool = False,
 ) -> Operation:
     found.report.raise_if_blocked()
     options = OperationOptions(

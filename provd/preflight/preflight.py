@@ -3,7 +3,7 @@
 from collections.abc import Callable, Sequence
 from datetime import datetime
 
-from attrs import frozen
+from attrs import Factory, frozen
 
 from provd.absence import conditions
 from provd.domain.checks import Check, Result, most_urgent_first
@@ -84,7 +84,7 @@ class PreflightReport:
     checks: tuple[Check, ...]
     participle: str = "rebuilt"
     """What the host can be, if no check blocks it."""
-    outlook: Outlook = Outlook()
+    outlook: Outlook = Factory(Outlook)
     """Of an update or a restart."""
 
     @property

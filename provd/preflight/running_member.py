@@ -46,7 +46,7 @@ class CheckedMember:
 
     @property
     def drains(self) -> bool:
-        """Nothing moves the guests of the only member, or of one that an operator has put into maintenance."""
+        """Nothing moves the guests of the only member, or of one that is in maintenance."""
         return not self.facts.in_maintenance and self.facts.rest is not None and bool(self.facts.rest.nodes)
 
 
@@ -64,7 +64,7 @@ class MemberChecks:
         checks = check_updates(name, found.updates)
         if why and restart:
             checks.append(ok("restart", f"provd restarts {name}, because {why}."))
-            return await self._restart(_with(found, checks), WITHOUT_RESTART)
+            return await self._restart(_with(found, checks), WITHOUT_RESTART, is_updated=True)
         if why:
             checks.append(warning("restart", f"{name} needs a restart later, because {why}."))
         elif found.updates.packages:
@@ -93,7 +93,9 @@ class MemberChecks:
             return _with(found, [impossible("maintenance", f"{facts.name} is in maintenance already.")])
         if found.report.blockers:
             return found
-        absence = Absence(purpose=Purpose.MAINTENANCE, guests=Guests.chosen(move=True, restart=restart_guests))
+        absence = Absence(
+            purpose=Purpose.MAINTENANCE, guests=Guests.chosen(move=True, restart=restart_guests)
+        )
         checks = conditions.check(absence, await self.preflight.absences.add_to(facts, absence))
         if facts.own_guest:
             checks.append(warning("provd", f"{facts.own_guest}. It moves to another member first."))
@@ -108,7 +110,9 @@ class MemberChecks:
             return found
         return _with(found, [impossible("maintenance", f"{name} is not in maintenance.")])
 
-    async def _ask(self, host_id: HostId, participle: str, choice: GuestChoice, *, refresh: bool) -> CheckedMember:
+    async def _ask(
+        self, host_id: HostId, participle: str, choice: GuestChoice, *, refresh: bool
+    ) -> CheckedMember:
         found = _checked(await self.preflight.collect_member(host_id), participle, Updates(), choice)
         facts = found.facts
         if found.report.blockers:
@@ -119,11 +123,15 @@ class MemberChecks:
         advice = f"Make sure that provd can log in to {facts.name} over SSH: `provd cluster check`."
         return _with(found, [unknown("ssh", f"provd could not ask {facts.name}: {updates}.", advice=advice)])
 
-    async def _restart(self, found: CheckedMember, alternative: str = "") -> CheckedMember:
+    async def _restart(
+        self, found: CheckedMember, alternative: str = "", *, is_updated: bool = False
+    ) -> CheckedMember:
         """`alternative` is added to the advice of each check that blocks."""
         choice, boot = found.choice, list[Check]()
         guests = Guests.chosen(move=found.drains, restart=choice.restart_guests)
-        absence = Absence(purpose=Purpose.RESTART, guests=guests, shuts_down=choice.shut_down_guests)
+        absence = Absence(
+            purpose=Purpose.RESTART, guests=guests, shuts_down=choice.shut_down_guests, is_updated=is_updated
+        )
 
         async def look_at_boot() -> None:
             boot.extend(await self._next_boot(found.facts.name))
@@ -141,7 +149,10 @@ class MemberChecks:
         )
         return _with(
             evolve(found, report=evolve(found.report, outlook=outlook)),
-            [evolve(one, advice=f"{one.advice} {alternative}".strip()) if one.blocks else one for one in checks],
+            [
+                evolve(one, advice=f"{one.advice} {alternative}".strip()) if one.blocks else one
+                for one in checks
+            ],
         )
 
     async def _next_boot(self, name: str) -> list[Check]:
@@ -152,7 +163,11 @@ class MemberChecks:
                     return check_next_boot(name, await read_next_boot(session.run))
             except (ClusterFailed, SshFailed) as exc:
                 why = str(exc)
-        return [unknown("next boot", f"provd could not read what the next boot of {name} needs.", why, "Check again.")]
+        return [
+            unknown(
+                "next boot", f"provd could not read what the next boot of {name} needs.", why, "Check again."
+            )
+        ]
 
 
 def _checked(facts: Facts, participle: str, updates: Updates, choice: GuestChoice) -> CheckedMember:

@@ -15,7 +15,10 @@ START_AGAIN = "start_again"
 RETURN_TO_HA = "return_to_ha"
 ARM_HA = "arm_ha"
 
-_OWED = {START_AGAIN: "These guests were shut down for its restart", RETURN_TO_HA: "HA ignores these services"}
+_OWED = {
+    START_AGAIN: "These guests were shut down for its restart",
+    RETURN_TO_HA: "HA ignores these services",
+}
 
 
 def put(db: Db, host_id: HostId, step: str, message: str) -> None:
@@ -102,7 +105,9 @@ def jobs(db: Db, host_id: HostId) -> list[str]:
 
 def owe_guests(db: Db, host_id: HostId, step: str, names: Iterable[str]) -> None:
     """`step` is `START_AGAIN` with IDs, or `RETURN_TO_HA` with services."""
-    db.executemany("INSERT OR IGNORE INTO owed_guests VALUES (?, ?, ?)", [(host_id, step, one) for one in names])
+    db.executemany(
+        "INSERT OR IGNORE INTO owed_guests VALUES (?, ?, ?)", [(host_id, step, one) for one in names]
+    )
     if owed := ", ".join(owed_guests(db, host_id, step)):
         put(db, host_id, step, f"{_OWED[step]}: {owed}.")
 

@@ -25,7 +25,10 @@ def own_macs() -> frozenset[str]:
 def gateway_macs() -> frozenset[str]:
     """The MAC addresses of its IPv4 routers, as far as the kernel knows them."""
     try:
-        routes, neighbours = ([row.split() for row in (PROC_NET / name).read_text().splitlines()[1:]] for name in ("route", "arp"))
+        routes, neighbours = (
+            [row.split() for row in (PROC_NET / name).read_text().splitlines()[1:]]
+            for name in ("route", "arp")
+        )
     except OSError:
         return frozenset()
     gateways = {str(IPv4Address(int(row[2], 16).to_bytes(4, sys.byteorder))) for row in routes}

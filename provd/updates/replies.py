@@ -6,7 +6,7 @@ from collections.abc import Iterator, Mapping, Sequence
 
 from attrs import frozen
 
-from provd.domain.cluster.updates import Package, Running, Space, Updates
+from provd.domain.cluster.updates import Package, Space, Updates
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.ssh import Completed

@@ -39,7 +39,7 @@ def pvesh(machine: Machine, words: list[str]) -> int:
         if verb == "get":
             print(json.dumps(_get(machine, state, path), separators=(",", ":")))
         elif path.endswith("/startall"):
-            print(*start_all(machine, options["--vms"].split(",")), sep="\n")
+            print(*start_all(machine, options["--vms"].split(","), force="--force" in options), sep="\n")
         elif path.endswith("/stopall"):
             stop_all(machine, options)
         elif path.startswith("/cluster/ha/"):
@@ -53,14 +53,14 @@ def pvesh(machine: Machine, words: list[str]) -> int:
     return 0
 
 
-def start_all(machine: Machine, vmids: list[str] | None = None) -> list[str]:
+def start_all(machine: Machine, vmids: list[str] | None = None, *, force: bool = False) -> list[str]:
     """Start the guests with `onboot`, those of HA only if `vmids` names them. Returns the failures."""
     state, node, failures = cluster_of(machine).read(), machine.read().hostname, []
     managed = {one.sid.partition(":")[2] for one in state.ha_resources}
-    for guest in state.guests:
+    for guest in _in_start_order(state):
         vmid = str(guest.vmid)
         is_chosen = vmid not in managed if vmids is None else vmid in vmids
-        is_wanted = is_chosen and guest.config.get("onboot") == "1"
+        is_wanted = is_chosen and (force or guest.config.get("onboot") == "1") and guest.status != "running"
         try:
             if guest.node == node and is_wanted:
                 _change(machine, node, guest.type, ["start", vmid])
@@ -187,8 +187,11 @@ def _change(machine: Machine, node: str, kind: str, words: list[str]) -> None:
                 if problem := next(node_offer.start_problems(state, guest, node), ""):
                     raise Refused(problem)
                 guest.status = "running"
+                state.starts.append(guest.vmid)
             case "shutdown":
-                is_managed = any(one.sid.endswith(f":{vmid}") and one.state == "started" for one in state.ha_resources)
+                is_managed = any(
+                    one.sid.endswith(f":{vmid}") and one.state == "started" for one in state.ha_resources
+                )
                 assert "--forceStop" not in rest, "provd never stops a guest hard"
                 assert not is_managed or rest, "HA stops a guest hard after a while"
                 if not guest.shuts_down:

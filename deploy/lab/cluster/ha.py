@@ -120,12 +120,13 @@ def status_rows(state: ClusterState, me: str) -> list[dict[str, Any]]:
         }
     )
     for name, node in sorted(state.nodes.items()):
+        mode = _lrm_mode(state, name, node) + _watchdog(state, name)
         rows.append(
             {
                 "id": f"lrm:{name}",
                 "type": "lrm",
                 "node": name,
-                "status": f"{name} ({_lrm_mode(state, name, node)}{_watchdog(state, name)}, {time.ctime(now)})",
+                "status": f"{name} ({mode}, {time.ctime(now)})",
                 "timestamp": now,
             }
         )

@@ -195,6 +195,7 @@ class ClusterState:
     tokens: dict[str, Token] = Factory(dict)  # "user@realm!id"
     users: dict[str, dict[str, list[str]]] = Factory(dict)  # "user@realm": privileges by ACL path
     guests: list[Guest] = Factory(list)
+    starts: list[int] = Factory(list)  # the guests in the order in which they were started
     ha_resources: list[HaResource] = Factory(list)
     ha_maintenance: list[str] = Factory(list)
     ha_disarmed: bool = False

@@ -28,6 +28,7 @@ from deploy.lab.machine.root_directory import FIRST_BOOT, FLAG
 
 TRIAL_UNIT = "etc/systemd/system/sysinit.target.wants/provd-boot-trial.service"
 TRIAL_SECONDS = 1
+GUESTS_DROP_IN = "etc/systemd/system/pve-guests.service.d/*.conf"
 
 
 @frozen(kw_only=True)
@@ -135,7 +136,10 @@ class InstalledSystem:
         await before_pveproxy()
         await self.run(["pvecm", "updatecerts", "--silent"])
         await start_pveproxy()
-        if machine.read().joined:
+        if (drop_in := next(self.root.glob(GUESTS_DROP_IN), None)) is not None:
+            [(shell, start)] = re.findall(r"(?m)^ExecStart=(\S+) (\S+)$", drop_in.read_text())
+            await self.run([shell, f"{self.root}{start}"])
+        elif machine.read().joined:
             guests.start_all(machine)
         machine.path(BOOTING).unlink(missing_ok=True)
         return done if early else await script()

@@ -150,11 +150,15 @@ class GuestMigration:
         away, pauses, limit = frozenset(vmids), Pauses(POLL_SECONDS), trio.current_time() + MIGRATION_SECONDS
         if away:
             names = ", ".join(map(str, sorted(away)))
-            await context.report(Event.OPERATION_WAITS, f"waiting until HA has brought these guests back: {names}")
+            await context.report(
+                Event.OPERATION_WAITS, f"waiting until HA has brought these guests back: {names}"
+            )
         with trio.move_on_after(SETTLE_SECONDS) as patience:
             while away:
                 with suppress(ClusterFailed):
-                    services = [one for one in await self._admin.services(context.password) if one.vmid in away]
+                    services = [
+                        one for one in await self._admin.services(context.password) if one.vmid in away
+                    ]
                     busy = {one.vmid for one in services if one.state in ("migrate", "relocate", "starting")}
                     here = {one.vmid for one in services if one.stays or one.node == context.node}
                     away = frozenset(one.vmid for one in services) - (here - busy)

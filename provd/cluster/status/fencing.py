@@ -31,6 +31,8 @@ async def read_fencing(member: Member, node: str) -> Fencing:
     if state == "disarmed":
         return Fencing.ARMED if any(row.get("node") != node for row in watched) else Fencing.DISARMED
     # The watchdog stays open for ten minutes after the last service was removed.
-    if not watched and not any(row.get("type") == "service" and row.get("state") != "ignored" for row in found):
+    if not watched and not any(
+        row.get("type") == "service" and row.get("state") != "ignored" for row in found
+    ):
         return Fencing.UNUSED
     return Fencing.ALWAYS_ARMED if state is None else Fencing.ARMED

@@ -138,8 +138,8 @@ class Migrations:
     """By node. A text says why it is unknown."""
     services: Mapping[int, Affinity] = field(factory=dict)
     """All guests of the cluster that HA manages."""
-    outdated: frozenset[str] = frozenset()
-    """Nodes with pending updates. They come last, because a guest must not migrate to older packages."""
+    last_choice: frozenset[str] = frozenset()
+    """Nodes that only get the guests for which the others have no place."""
 
 
 NO_GUESTS = Migrations(each=(), room={})

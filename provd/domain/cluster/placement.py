@@ -176,8 +176,8 @@ class _Planner:
     def _rank(self, one: Migration, option: Placement) -> tuple[bool, bool, bool, float]:
         shares = [one.needs.memory / max(self._memory[option.target], 1)]
         shares += [size / max(self._room[option.target, key], 1) for key, size in one.copied.items()]
-        fit, is_outdated = -max(shares) if self._tight else max(shares), option.target in self._found.outdated
-        return option.way is Way.RESTARTS, bool(option.missing), is_outdated, fit
+        fit, is_last = -max(shares) if self._tight else max(shares), option.target in self._found.last_choice
+        return option.way is Way.RESTARTS, bool(option.missing), is_last, fit
 
 
 def _reasons(options: Sequence[Placement]) -> str:

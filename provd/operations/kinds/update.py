@@ -1,4 +1,4 @@
-"""The update or restart of a running member, and the start and end of a maintenance for work on its hardware."""
+"""The update or restart of a running member, and the start and end of a maintenance."""
 
 from attrs import evolve
 
@@ -6,7 +6,18 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.hosts import Host
 from provd.domain.operations import Departure, Kind, Operation, OperationOptions
 from provd.operations.kinds.definition import Definition, Phase
-from provd.operations.steps import absence, ceph, fencing, guests, packages, reboot, replication, restart, shutdown, verify
+from provd.operations.steps import (
+    absence,
+    ceph,
+    fencing,
+    guests,
+    packages,
+    reboot,
+    replication,
+    restart,
+    shutdown,
+    verify,
+)
 from provd.operations.steps.context import Services
 from provd.operations.steps.step import Step
 from provd.store.cluster import departures, safeguards, updates
@@ -27,7 +38,9 @@ def _start(
     assert options.member is not None, "the checks require it"
     departures.put(change.db, operation.id, Departure.of(options.member, options))
     safeguards.put(change.db, operation.id, options.safeguards)
-    updates.begin(change.db, operation.id, may_restart=options.may_restart, shut_down_guests=options.shut_down_guests)
+    updates.begin(
+        change.db, operation.id, may_restart=options.may_restart, shut_down_guests=options.shut_down_guests
+    )
     message = f"{operation.kind} started by {operation.started_by}"
     change.note(NewActivity(event=STARTED[operation.kind], message=message, host_id=host.id))
 

@@ -1,27 +1,19 @@
 """Prepares a member that stays in its cluster to be off for a while."""
 
 from collections.abc import Iterator
-from functools import partial
 
-import trio
 from attrs import evolve
 
 from provd.absence.away import WAITS_FOR_CEPH, earlier_turn
 from provd.absence.conditions import VOTES
-from provd.cluster.join.join import wait_for_certificate
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Result
-from provd.domain.cluster.updates import Running
-from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch, Incomplete, SshFailed
-from provd.domain.text.wording import duration
+from provd.domain.errors import Incomplete
 from provd.operations.steps import ceph, guests
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
 from provd.profile import ceph as ceph_scripts
-from provd.store.cluster import maintenance, updates
-from provd.system.polling import Pauses
-from provd.updates import commands
-from provd.updates.replies import parse_running
+from provd.store.cluster import maintenance
 
 READY_SECONDS = 1800.0
 """How long it waits until the cluster can do without the member."""

@@ -46,7 +46,9 @@ async def _disarm(context: Context) -> str:
             f"HA was not disarmed within {duration(SWITCH_SECONDS)}, so {context.node} was not restarted.",
             advice=["Look at `ha-manager status`."],
         )
-    await context.report(Event.HA_DISARMED, "HA is disarmed: its guests keep running, and it resets no member")
+    await context.report(
+        Event.HA_DISARMED, "HA is disarmed: its guests keep running, and it resets no member"
+    )
     return ""
 
 
@@ -67,7 +69,9 @@ async def _arm(context: Context) -> str:
 def _may_arm(context: Context) -> bool:
     """Not while the member may still go down."""
     progress = context.fleet.store.read(lambda db: updates.progress(db, context.operation.id))
-    return context.owes(ARM_HA.name) and (progress.before_restart is None or context.has_done("wait_for_boot"))
+    return context.owes(ARM_HA.name) and (
+        progress.before_restart is None or context.has_done("wait_for_boot")
+    )
 
 
 async def _undo(context: Context) -> None:

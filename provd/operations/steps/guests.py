@@ -70,7 +70,8 @@ async def _end_maintenance_and_wait(context: Context) -> str:
     await _end_maintenance_if_fit(context)
     if not (away := await migration.wait_for_ha(context, expected)):
         return ""
-    message = f"HA leaves these guests on other members, for example because of a rule: {', '.join(map(str, sorted(away)))}"
+    names = ", ".join(map(str, sorted(away)))
+    message = f"HA leaves these guests on other members, for example because of a rule: {names}"
     await context.report(Event.GUEST_STAYS, message, Level.WARNING)
     return message
 

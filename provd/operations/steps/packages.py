@@ -81,7 +81,9 @@ async def _wait_for_download(context: Context) -> str:
     with trio.move_on_after(INSTALL_SECONDS):
         while (errors := await download.outcome(context.run)) is None:
             if not has_waited:
-                await context.report(Event.OPERATION_WAITS, f"waiting, because {context.node} downloads packages")
+                await context.report(
+                    Event.OPERATION_WAITS, f"waiting, because {context.node} downloads packages"
+                )
             has_waited = True
         return errors
     raise DeadlinePassed(f"{context.node} still downloads packages after {duration(INSTALL_SECONDS)}.")
@@ -126,7 +128,9 @@ async def _install(context: Context) -> str:
         if not found.packages:
             return "there are none"
         before = await what_works(context, with_guests=True)
-        await context.fleet.change(lambda change: updates.set_before_apt(change.db, context.operation.id, before))
+        await context.fleet.change(
+            lambda change: updates.set_before_apt(change.db, context.operation.id, before)
+        )
         await context.owe(INSTALL_UPDATES.name, UNFINISHED)
         await start(context, found)
     return await finish(context, INSTALL_SECONDS)

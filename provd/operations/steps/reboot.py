@@ -72,7 +72,7 @@ async def _arm(context: Context) -> None:
     peers = [str(address) for one in others for address in (one.address, *one.links.values()) if address]
     found = await trial.arm(partial(context.ask, seconds=SLOW_SECONDS), list(dict.fromkeys(peers)))
     if found.is_unprotected:
-        message = f"if kernel {found.new_kernel} fails, {context.node} cannot return to {found.old_kernel} by itself"
+        message = f"if kernel {found.new_kernel} fails, it cannot return to {found.old_kernel} by itself"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
     elif found.state is trial.State.ARMED:
         await context.fleet.change(
@@ -80,7 +80,7 @@ async def _arm(context: Context) -> None:
                 change.db, context.operation.id, found.old_kernel, reset_helps=found.reset_helps
             )
         )
-        message = f"{context.node} tries kernel {found.new_kernel}, and without a network returns to {found.old_kernel}"
+        message = f"it tries kernel {found.new_kernel}, and without a network returns to {found.old_kernel}"
         await context.report(Event.UPDATE_NOTE, message)
 
 
@@ -161,7 +161,9 @@ async def _reset_once(context: Context) -> bool:
     if was_reset or not progress_of(context).reset_helps:
         return False
     try:
-        if not (await _is_offline(context) if context.witness else not context.owes(shutdown.START_AGAIN.name)):
+        if not (
+            await _is_offline(context) if context.witness else not context.owes(shutdown.START_AGAIN.name)
+        ):
             return False
     except ClusterFailed:
         return False
@@ -196,7 +198,9 @@ async def _check_kernel(context: Context) -> str:
     if now.kernel == progress.old_kernel:
         journal = f" Its journal says: {' '.join(found.journal)}" if found.journal else ""
         pinned = ", which stays pinned until you run `proxmox-boot-tool kernel unpin`" * now.kernel_pinned
-        message = f"kernel {progress.next_kernel} did not work, so {node} has returned to {now.kernel}{pinned}."
+        message = (
+            f"kernel {progress.next_kernel} did not work, so {node} has returned to {now.kernel}{pinned}."
+        )
         failure = context.incomplete(Event.UPDATE_FELL_BACK, f"{message}{journal}")
         await context.fleet.write_pending()
         await trial.end(ask)
@@ -204,7 +208,9 @@ async def _check_kernel(context: Context) -> str:
     await trial.end(ask)
     # A pin for one boot has ended with that boot, so the next kernel can be another one by now.
     if (expected := progress.next_kernel or now.next_kernel) not in ("", now.kernel):
-        message = f"{node} has restarted, but runs kernel {now.kernel} instead of {expected}: check its boot loader"
+        message = (
+            f"{node} has restarted, but runs kernel {now.kernel} instead of {expected}: check its boot loader"
+        )
         raise context.incomplete(Event.UPDATE_NOTE, message)
     return now.kernel
 

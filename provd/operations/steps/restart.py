@@ -60,7 +60,11 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
     checks = await _checks(context, found)
     if blocked := [one for one in checks if one.blocks]:
         reasons = " ".join(f"{one.message} {one.advice}".strip() for one in blocked)
-        done = f"provd does not restart {node}" if anyway else f"the updates are installed, but {node} cannot restart"
+        done = (
+            f"provd does not restart {node}"
+            if anyway
+            else f"the updates are installed, but {node} cannot restart"
+        )
         raise context.incomplete(Event.UPDATE_NOTE, f"{done}. {reasons}")
     await context.fleet.change(
         lambda change: updates.set_next_kernel(change.db, context.operation.id, found.next_kernel)

@@ -98,11 +98,13 @@ async def _start_again(context: Context) -> str:
 
 
 async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
-    """The member starts them by itself. provd tries again those that have failed, perhaps for a late storage."""
+    """The member starts them by itself. provd tries those again that have failed."""
     restart, pauses, has_waited = restart_of(context), Pauses(POLL_SECONDS), False
     while (progress := await restart.progress()).starts_guests or progress.is_busy:
         if not has_waited:
-            await context.report(Event.OPERATION_WAITS, f"waiting until {context.node} has started its guests")
+            await context.report(
+                Event.OPERATION_WAITS, f"waiting until {context.node} has started its guests"
+            )
         has_waited = True
         await pauses.wait()
     listed = await context.services.admin.guests(None, avoid=context.witness)

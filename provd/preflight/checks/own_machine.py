@@ -30,15 +30,19 @@ def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Ch
         yield ok("provd", f"{facts.own_guest}. It moves to another member first.")
     gateways = own_machine.gateway_macs() if plan.shut_down else frozenset()
     if routers := [
-        one.label for one in plan.shut_down if _NETWORK_SERVICE.search(one.name) or gateways & _macs(facts, one)
+        one.label
+        for one in plan.shut_down
+        if _NETWORK_SERVICE.search(one.name) or gateways & _macs(facts, one)
     ]:
         yield warning(
             "way to provd",
-            f"Your network, and so the way to provd, may depend on {listed(routers)}. {facts.name} restarts and "
-            "starts its guests even if provd cannot reach it.",
+            f"Your network, and so the way to provd, may depend on {listed(routers)}. {facts.name} "
+            "restarts and starts its guests even if provd cannot reach it.",
         )
 
 
 def _macs(facts: Facts, guest: Guest) -> set[str]:
     config = facts.configs.get(guest.vmid) if isinstance(facts.configs, Mapping) else None
-    return {mac.lower() for value in (config.settings.values() if config else ()) for mac in MAC.findall(value)}
+    return {
+        mac.lower() for value in (config.settings.values() if config else ()) for mac in MAC.findall(value)
+    }

@@ -10,7 +10,13 @@ from provd.domain.cluster.updates import Updates
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation
 from provd.domain.text.wording import capitalized
-from provd.operations.start_update import ClusterRestartRequest, ClusterUpdateRequest, MaintenanceRequest, RestartRequest, UpdateRequest
+from provd.operations.start_update import (
+    ClusterRestartRequest,
+    ClusterUpdateRequest,
+    MaintenanceRequest,
+    RestartRequest,
+    UpdateRequest,
+)
 from provd.preflight.preflight import PreflightReport
 from provd.store.cluster import maintenance
 from provd.web.cluster.renewal import RenewalStatus, renewal_view

@@ -11,7 +11,7 @@ from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import RENEWAL, until
 from endtoend.forked import start_provd
 from provd.domain.activity import Event
-from provd.operations.steps import restart
+from provd.operations.steps import reboot
 from timeouts import TIMEOUT
 
 UPDATE = "/api/cluster/update"
@@ -90,7 +90,7 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
 
 def wait_briefly():
     """Runs in the process of the daemon."""
-    restart.BOOT_SECONDS = 1
+    reboot.BOOT_SECONDS = 1
 
 
 async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path, monkeypatch):
