@@ -15,7 +15,7 @@ from provd.operations.steps.step import Step
 from provd.profile import steps as profile_steps
 from provd.profile.apply import take_steps
 from provd.profile.network import check_network
-from provd.profile.restore.kernel.next_boot import keep_cards
+from provd.profile.restore.kernel.next_boot import keep_cards, keep_names
 
 ANSWER_SECONDS = 60.0
 
@@ -80,6 +80,7 @@ async def _restart(context: Context) -> None:
     with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
         if taken_back := await keep_cards(context.run):
             await context.report(Event.PROFILE_FAILED, taken_back, Level.WARNING)
+        await keep_names(context.run)
         await first_boot.restart_if_needed(context, context.ssh)
 
 

@@ -12,12 +12,13 @@ from provd.domain.installation.restore import Restore
 from provd.profile.restore import actions, inventory, network, stock, transfer
 from provd.profile.restore.forecast import NO_ROOM
 from provd.profile.restore.kernel import drivers
-from provd.profile.restore.kernel.next_boot import keep_cards
+from provd.profile.restore.kernel.next_boot import keep_cards, keep_names
 from provd.profile.restore.save import read_settings
 from provd.profile.steps import steps_of
 
 BLACKLIST = "etc/modprobe.d/realtek.conf"
 KERNEL = "6.17.2-1-pve"
+PIN = '[ "$2" != pin ] || echo "$3" | install -D /dev/stdin "$PROVD_ROOT/etc/kernel/proxmox-boot-pin"'
 BUILT = (
     f"var/lib/dkms/r8125/9.0/{KERNEL}/x86_64/module/r8125.ko",
     f"usr/lib/modules/{KERNEL}/updates/dkms/r8125.ko",
@@ -261,7 +262,7 @@ async def test_no_setting_costs_a_connected_card_its_driver(old, new, text, modu
     else:
         with pytest.raises(ProfileFailed, match="eno1 would have no driver"):
             await actions.restore_files(new.run, await old.plan())
-        assert new.calls()[-1] == "update-initramfs -u -k all"
+        assert new.calls().count("update-initramfs -u -k all") == 2
     assert new.read(BLACKLIST + ("" if is_kept else ".dpkg-old")) == text
     assert (new.root / BLACKLIST).exists() == is_kept
 
@@ -278,11 +279,38 @@ async def test_a_kernel_argument_does_not_either(old, new):
 async def test_a_kernel_without_the_driver_is_not_started(new):
     with_driver(new, "r8169", "up")
     new.put("boot/vmlinuz-7.0.2-1-pve", "")
-    new.program("modprobe", 'case "$*" in *-S*) exit 1;; esac; echo r8169')
-    new.program("proxmox-boot-tool")
+    new.program("modprobe", 'case "$*" in *"-S 7"*) exit 1;; esac; echo r8169')
     new.put("etc/kernel/proxmox-boot-uuids", "1234-ABCD\n")
-    assert "7.0.2-1-pve has no driver for eno1" in await keep_cards(new.run)
-    assert new.calls()[-2:] == [f"proxmox-boot-tool kernel pin {KERNEL}", "proxmox-boot-tool refresh"]
+    new.put("usr/local/lib/modprobe.d/own.conf", "blacklist r8169\n")
+    new.program("proxmox-boot-tool")
+    with pytest.raises(ProfileFailed, match="would still have no driver"):
+        await keep_cards(new.run)
+    new.program("proxmox-boot-tool", PIN)
+    said = await keep_cards(new.run)
+    assert "7.0.2-1-pve has no driver for eno1" in said
+    assert said.endswith("turned off /usr/local/lib/modprobe.d/own.conf")
+    calls = [one for one in new.calls() if "boot-tool" in one]
+    assert calls == [f"proxmox-boot-tool kernel pin {KERNEL}", "proxmox-boot-tool refresh"]
+
+
+async def test_a_kernel_argument_is_removed_from_the_file_that_has_it(new):
+    with_driver(new, "r8169", "up")
+    new.program("modprobe", "echo r8169")
+    new.put("etc/default/grub", 'GRUB_CMDLINE_LINUX="module_blacklist=r8169"\n')
+    new.program("update-grub")
+    new.put("etc/kernel/cmdline", "root=ZFS=rpool module_blacklist=r8169 nosmt\n")
+    await keep_cards(new.run)
+    assert new.read("etc/default/grub") == 'GRUB_CMDLINE_LINUX=""\n'
+    assert new.read("etc/kernel/cmdline") == "root=ZFS=rpool nosmt\n"
+
+
+@pytest.mark.parametrize("is_new", [False, True])
+async def test_the_cards_keep_their_names_in_another_kernel(new, is_new):
+    with_driver(new, "r8169", "up")
+    new.put(f"boot/vmlinuz-{'7.0.2-1-pve' if is_new else KERNEL}", "")
+    await keep_names(new.run)
+    links = [file.read_text() for file in new.root.glob("usr/local/lib/systemd/network/*")]
+    assert links == ["[Match]\nMACAddress=02:00:00:00:00:01\nType=ether\n\n[Link]\nName=eno1\n"] * is_new
 
 
 @pytest.mark.parametrize(("modinfo", "done"), [("", f"turned off /{BLACKLIST}"), ("exit 1", "has pinned")])
@@ -290,7 +318,7 @@ async def test_a_card_that_modprobe_does_not_know_needs_its_present_driver(new, 
     with_driver(new, "r8169", "up")
     new.put("boot/vmlinuz-7.0.2-1-pve", "")
     new.add(BLACKLIST, "blacklist r8169\n")
-    for program, body in {"modprobe": "exit 1", "modinfo": modinfo, "proxmox-boot-tool": ""}.items():
+    for program, body in {"modprobe": "exit 1", "modinfo": modinfo, "proxmox-boot-tool": PIN}.items():
         new.program(program, body)
     assert done in await keep_cards(new.run)
 

@@ -1,15 +1,18 @@
-"""Keeps a new system from losing the driver of a network card at its next start."""
+"""Keeps a new system from losing the driver or the name of a network card at its next start."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
-from attrs import frozen
+from attrs import evolve, frozen
 
-from provd.profile import scripts
-from provd.profile.restore import software, transfer
+from provd.domain.errors import ProfileFailed
+from provd.profile.restore import network, paths, transfer
+from provd.profile.restore.archive import Files, encode
 from provd.profile.restore.forecast import shown
 from provd.profile.restore.kernel import drivers
+from provd.profile.restore.paths import Topic
 from provd.profile.restore.plan import BESIDE
+from provd.profile.restore.save import Detail, read_settings
 from provd.profile.restore.settings import Settings
 from provd.profile.scripts import Run, run_script
 
@@ -18,14 +21,20 @@ connected_cards >"$d/cards"
 [ ! -s "$d/cards" ] || {
     next_kernel >"$d/next-kernel"
     cat proc/sys/kernel/osrelease >"$d/kernel"
-    cat proc/cmdline >"$d/cmdline"
-    ls -d etc/modprobe.d/*.conf etc/default/grub etc/default/grub.d/*.cfg etc/kernel/cmdline >"$d/settings"
+    ls -d etc/modprobe.d/*.conf usr/local/lib/modprobe.d/*.conf etc/default/grub etc/default/grub.d/*.cfg \\
+        etc/kernel/cmdline >"$d/settings"
 } 2>/dev/null
 """
+_BUILD_INITRD = "update-initramfs -u -k all >&2\n"
 _SET_ASIDE = f"""\
 for file; do mv -f "$r/$file" "$r/$file{BESIDE}" || exit; done
-update-initramfs -u -k all >&2
+{_BUILD_INITRD}"""
+_WRITE_MENUS = """\
+update-grub >&2 || exit
+[ ! -s "$r/etc/kernel/proxmox-boot-uuids" ] || proxmox-boot-tool refresh >&2
 """
+_KERNELS = 'echo "$(next_kernel) $(cat "$r/proc/sys/kernel/osrelease")"'
+MOST_CHANGES = 3
 
 
 @frozen
@@ -52,7 +61,19 @@ class Card:
 
 
 async def keep_cards(run: Run) -> str:
-    """Take back what would cost a connected card its driver. Returns what it did. Raises `ProfileFailed`."""
+    """Take back what would cost a connected card its driver. Returns what it did.
+
+    It looks again after each change. Raises `ProfileFailed`, also if the changes have not helped.
+    """
+    done: list[str] = []
+    while change := await _take_back(run):
+        if change in done or len(done) == MOST_CHANGES:
+            raise ProfileFailed(f"a network card would still have no driver after a restart: {change}")
+        done.append(change)
+    return "; ".join(done)
+
+
+async def _take_back(run: Run) -> str:
     new = Settings(await transfer.read_facts(run, drivers.FUNCTIONS + _READ))
     cards = [
         Card(name, device, *map(drivers.module_names, lists))
@@ -60,24 +81,42 @@ async def keep_cards(run: Run) -> str:
     ]
     if not cards:
         return ""
-    new, done = Settings({**new.entries, **await transfer.fetch(run, new.lines("provd/settings"))}), []
+    new = Settings({**new.entries, **await transfer.fetch(run, new.lines("provd/settings"))})
     running, following = (new.read(f"provd/{fact}").strip() for fact in ("kernel", "next-kernel"))
     if (undriven := [one.name for one in cards if not one.modules]) and following not in ("", running):
         await drivers.pin(run, running)
-        done.append(
-            f"the kernel {following} has no driver for {shown(undriven)}, so provd has pinned {running}"
-        )
-    files = {path: new.read(path) for path in new.files if re.fullmatch(r"etc/modprobe\.d/[^/]+\.conf", path)}
-    arguments = software.kernel_arguments(new)
-    settings = files | {word: word for word in arguments}
-    if affected := {one.name: names for one in cards if (names := one.objections(settings))}:
-        wrong = {name for names in affected.values() for name in names}
-        if aside := sorted(wrong & files.keys()):
-            await run_script(run, _SET_ASIDE, *aside)
-        if wrong - files.keys():
-            await run_script(run, scripts.KERNEL, *(word for word in arguments if word not in wrong))
-        names = shown(f"/{name}" if name in files else name for name in sorted(wrong))
-        done.append(
-            f"{shown(affected)} would have no driver after a restart, so provd has turned off {names}"
-        )
-    return "; ".join(done)
+        return f"the kernel {following} has no driver for {shown(undriven)}, so provd has pinned {running}"
+    files = {path: new.read(path) for path in new.files if "/modprobe.d/" in path}
+    loaders = {path: one for path, one in new.files.items() if path not in files}
+    lines = (line for path in loaders for line in new.lines(path))
+    settings = files | {word: word for line in lines for word in re.findall(r"[^\s\"']+", line)}
+    if not (affected := {one.name: names for one in cards if (names := one.objections(settings))}):
+        return ""
+    wrong = {name for names in affected.values() for name in names}
+    if aside := sorted(wrong & files.keys()):
+        await run_script(run, _SET_ASIDE, *aside)
+    if words := wrong - files.keys():
+        await _drop_arguments(run, loaders, words)
+    names = shown(f"/{name}" if name in files else name for name in sorted(wrong))
+    return f"{shown(affected)} would have no driver after a restart, so provd has turned off {names}"
+
+
+async def _drop_arguments(run: Run, files: Files, words: Collection[str]) -> None:
+    pattern = re.compile(rf" ?(?<![^\s\"'])(?:{'|'.join(map(re.escape, words))})(?![^\s\"'])")
+    having = {path: one for path, one in files.items() if pattern.search(one.text)}
+    await transfer.upload(
+        run, {path: evolve(one, content=encode(pattern.sub("", one.text))) for path, one in having.items()}
+    )
+    await run_script(run, _WRITE_MENUS)
+
+
+async def keep_names(run: Run) -> None:
+    """Another kernel can give the cards other names, so pin them first. Raises `ProfileFailed`."""
+    if len(set((await run_script(run, drivers.FUNCTIONS + _KERNELS)).split())) < 2:
+        return
+    new = await read_settings(run, Detail.FILES)
+    own = {path: one for path, one in new.files.items() if paths.topic_of(path) is Topic.CARDS}
+    used = {mac: name for mac, name in network.cards(new).items() if name in network.used_cards(new)}
+    if links := {path: one for path, one in network.link_files(used, own).items() if own.get(path) != one}:
+        await transfer.upload(run, links)
+        await run_script(run, _BUILD_INITRD)
