@@ -15,14 +15,18 @@ successors() { { cat "$1/modalias" 2>/dev/null || :; } | modules_for -S "$kernel
 
 # --- modules ---
 
+# DKMS can replace a module of the kernel with one of the same name.
+added_modules() { grep -s '^updates/' "$r/usr/lib/modules/$1/modules.dep" | names_of_modules; }
+
 # For each loaded module that the next kernel lacks: its name, where it is from, and its users. Then its devices.
 lost_modules() {
     [ -r "$r/proc/modules" ] || { echo "unread the loaded modules" && return; }
-    { printf '%s\n' "$available" | say has && cat "$r/proc/modules"; } |
+    shadowed="$(added_modules "$running" | grep -vxF "$(added_modules "$kernel")")"
+    { printf '%s\n' "$available" | grep -vxF "$shadowed" | say has && cat "$r/proc/modules"; } |
         awk '$1 == "has" { has[$2]; next } !($1 in has) { print $1, ($7 ~ /O/ ? "added" : "kernel"), $4 }' |
         while read -r module origin users; do
             # A module that has been renamed keeps its name as an alias.
-            ! one_of "$(echo "$module" | modules_for -S "$kernel")" "$available" || continue
+            one_of "$module" "$shadowed" || ! one_of "$(echo "$module" | modules_for -S "$kernel")" "$available" || continue
             awk -v type="$module" '$3 == type { exit 1 }' "$r/proc/mounts" 2>/dev/null
             [ $? != 1 ] || one_of "$(echo "fs-$module" | modules_for -S "$kernel")" "$available" || echo "mounted $module"
             echo "lost $module $origin $users"
@@ -35,6 +39,7 @@ lost_modules() {
 
 kind_of() {
     for place in "$r"/sys/class/block/* "$r"/sys/class/net/*; do
+        ! grep -qsx down "$place/operstate" || continue
         case "$(readlink -f "$place")" in "$1"/*) basename "${place%/*}" && return ;; esac
     done
     echo other
@@ -66,7 +71,10 @@ root_modules() {
         esac
         device="$(readlink -f "$r/sys/class/block/$name")"
         while [ "${device#*/sys/devices/}" != "$device" ]; do
-            ! module="$(module_of "$device")" || echo "$module,$(successors "$device")"
+            # A part of the kernel that cannot be a module, like the driver of PCIe ports, is in none of its lists.
+            if module="$(module_of "$device")" && { grep -qs "^$module " "$r/proc/modules" || one_of "$module" "$available"; }; then
+                echo "$module,$(successors "$device")"
+            fi
             device="${device%/*}"
         done
     done

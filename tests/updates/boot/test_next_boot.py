@@ -76,6 +76,20 @@ async def test_a_device_needs_a_driver_in_the_next_kernel(node, device, expected
     assert await results(node, "" if expected == FINE else "r8125") == expected
 
 
+async def test_the_module_of_the_kernel_is_no_substitute_for_that_of_dkms(node):
+    plug_in(node, "i915", kind="drm", taint="(OE)", successor="i915")
+    node.put(f"usr/lib/modules/{OLD}/modules.dep", "updates/dkms/i915.ko:\n")
+    assert await results(node, "i915") == {"modules": "blocked"}
+    node.put(f"{MODULES}/modules.dep", "updates/dkms/i915.ko:\n")
+    assert await results(node) == FINE
+
+
+async def test_the_root_may_be_behind_a_driver_that_is_never_a_module(node):
+    plug_in(node, "pcieportdrv", kind="block", name="dm-1")
+    node.put("proc/modules", "")
+    assert await results(node) == FINE
+
+
 async def test_a_driver_that_is_now_built_in_is_no_loss(node):
     plug_in(node, "r8169")
     node.put(f"{MODULES}/modules.builtin", node.read(f"{MODULES}/modules.builtin") + "kernel/r8169.ko\n")
