@@ -215,7 +215,11 @@ next_system() {
     [ -e "$r/boot/vmlinuz-$running" ] || echo running_removed
     partitions
     [ -e "$modules/modules.dep" ] || { echo modules_missing && return; }
-    available="$(cat "$modules/modules.dep" "$modules/modules.builtin" 2>/dev/null | names_of_modules)"
+    available="$({
+        cat "$modules/modules.dep" "$modules/modules.builtin"
+        # The running kernel has loaded these even if its index lacks them.
+        [ "$kernel" != "$running" ] || find "$modules/updates"
+    } 2>/dev/null | names_of_modules)"
     lost_modules
     initrd
     module_settings

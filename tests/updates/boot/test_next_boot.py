@@ -84,6 +84,14 @@ async def test_the_module_of_the_kernel_is_no_substitute_for_that_of_dkms(node):
     assert await results(node) == FINE
 
 
+async def test_a_dkms_module_is_lost_only_with_the_new_kernel(node):
+    node.put("proc/modules", "r8125 294912 0 - Live 0x0 (OE)\n")
+    node.put(f"usr/lib/modules/{OLD}/updates/dkms/r8125.ko", "")
+    assert await results(node, "r8125") == {"modules": "blocked"}
+    node.put("etc/kernel/proxmox-boot-pin", f"{OLD}\n")
+    assert await results(node) == FINE
+
+
 async def test_the_root_may_be_behind_a_driver_that_is_never_a_module(node):
     plug_in(node, "pcieportdrv", kind="block", name="dm-1")
     node.put("proc/modules", "")
