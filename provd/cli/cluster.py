@@ -101,10 +101,10 @@ def renew(
 @output_option
 @click.pass_obj
 def renewal(client: Client, action: str, host: str | None, output: str) -> None:
-    """Show the renewal or update of the cluster, or change it.
+    """Show or change the update, restart or renewal of the cluster.
 
     \b
-    pause   start no further rebuild or update
+    pause   start with no further member
     resume  continue, and repeat what failed; a renewal erases the remaining hosts
     end     leave out all hosts that wait
     """
@@ -129,6 +129,7 @@ def print_renewal(found: Json, output: str) -> None:
     print_table(("host", "state", "operation"), rows, none="")
     for title, text in (
         ("Paused", renewal["paused"]),
+        ("Waiting", renewal.get("waiting")),
         ("Ended", renewal["ended_at"] and minute(renewal["ended_at"])),
         ("Expected end", renewal["expected_end"] and minute(renewal["expected_end"])),
     ):

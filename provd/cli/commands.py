@@ -26,7 +26,14 @@ from provd.cli.members.files import files
 from provd.cli.members.leftovers import leftovers, repair
 from provd.cli.members.replace import replace
 from provd.cli.members.snapshots import snapshots
-from provd.cli.members.updates import maintenance, update_cluster, update_host, updates
+from provd.cli.members.updates import (
+    maintenance,
+    restart_cluster,
+    restart_host,
+    update_cluster,
+    update_host,
+    updates,
+)
 from provd.cli.onboarding.connect import connect, disconnect, import_members
 from provd.cli.onboarding.inspection import inspect, install
 from provd.cli.onboarding.settings import settings
@@ -135,6 +142,7 @@ for command in (
     snapshots,
     files,
     update_host,
+    restart_host,
     maintenance,
 ):
     host.add_command(command)
@@ -143,6 +151,7 @@ for command in (inspect, install):
 for command in (connect, disconnect, import_members):
     cluster.add_command(command)
 cluster.add_command(update_cluster)
+cluster.add_command(restart_cluster)
 cluster.add_command(updates)
 operation.add_command(certificate)
 operation.add_command(disks)

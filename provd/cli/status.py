@@ -59,4 +59,5 @@ def next_step(client: Client) -> str:
 def described(renewal: Json) -> str:
     """Like `rebuild: pve1 done, pve2 running, pve3 waiting`."""
     members = ", ".join(f"{one['hostname']} {one['state']}" for one in renewal["hosts"])
-    return f"{renewal['kind']}: {members}" + (f". Paused: {renewal['paused']}" if renewal["paused"] else "")
+    reasons = [f"{key.capitalize()}: {renewal[key]}" for key in ("paused", "waiting") if renewal.get(key)]
+    return ". ".join([f"{renewal['kind']}: {members}", *reasons])

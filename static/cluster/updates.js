@@ -1,4 +1,4 @@
-// The dialogs for updates and maintenance. provd checks each choice, and only what has passed can be started.
+// The dialogs for updates, restarts and maintenance. provd checks each choice, and only what has passed can be started.
 
 import { Problem, call, fragment, post } from "../common/api.js";
 import { selected, wireForm } from "../common/forms.js";
@@ -7,7 +7,8 @@ import { byId, setText } from "../common/view.js";
 
 const watch = ({ id }) => location.assign(`/ops/${id}`);
 const guests = (fields) => ({ restart_guests: Boolean(fields.restart_guests) });
-const update = (fields) => ({ ...guests(fields), restart_hosts: Boolean(fields.restart_hosts) });
+const restart = (fields) => ({ ...guests(fields), shut_down_guests: Boolean(fields.shut_down_guests) });
+const update = (fields) => ({ ...restart(fields), restart_hosts: Boolean(fields.restart_hosts) });
 
 function wireChecked(name, path, requestOf, next) {
   let checks = 0;
@@ -43,20 +44,23 @@ function wireChecked(name, path, requestOf, next) {
 
 export function wireHostUpdates(id) {
   wireChecked("update", `/api/hosts/${id}/update`, update, watch);
+  wireChecked("restart", `/api/hosts/${id}/restart`, restart, watch);
   wireChecked("maintenance", `/api/hosts/${id}/maintenance`, guests, watch);
   wireForm("end-maintenance-form", async () => watch(await call("DELETE", `/api/hosts/${id}/maintenance`)));
 }
 
 export function wireClusterUpdates() {
-  const request = (fields) => ({
-    ...update(fields),
-    hosts: selected(fields, "host-").map(Number),
-    window: fields.window.trim() || undefined,
-  });
-  wireChecked("update", "/api/cluster/update", request, () => {
-    byId("update-dialog").close();
-    refresh();
-  });
+  for (const [name, choices] of Object.entries({ update, restart })) {
+    const request = (fields) => ({
+      ...choices(fields),
+      hosts: selected(fields, "host-").map(Number),
+      window: fields.window.trim() || undefined,
+    });
+    wireChecked(name, `/api/cluster/${name}`, request, () => {
+      byId(`${name}-dialog`).close();
+      refresh();
+    });
+  }
   wireForm("refresh-updates-form", async () => {
     await post("/api/cluster/updates", {});
     refresh();

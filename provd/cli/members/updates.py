@@ -1,4 +1,4 @@
-"""The commands for updates and maintenance."""
+"""The commands for updates, restarts and maintenance."""
 
 from collections.abc import Sequence
 
@@ -24,6 +24,9 @@ from provd.cli.output import (
 guests_option = click.option(
     "--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart."
 )
+shut_down_option = click.option(
+    "--shut-down-guests", is_flag=True, help="Guests that cannot move may be shut down, and start again."
+)
 no_restart_option = click.option("--no-restart", is_flag=True, help="Only install, also if a restart is due.")
 dry_run_option = click.option("--dry-run", is_flag=True, help="Only run the checks.")
 
@@ -31,6 +34,7 @@ dry_run_option = click.option("--dry-run", is_flag=True, help="Only run the chec
 @click.command("update")
 @host_argument
 @guests_option
+@shut_down_option
 @no_restart_option
 @dry_run_option
 @wait_option
@@ -41,6 +45,7 @@ def update_host(
     client: Client,
     host: str,
     restart_guests: bool,
+    shut_down_guests: bool,
     no_restart: bool,
     dry_run: bool,
     waits: bool,
@@ -51,20 +56,64 @@ def update_host(
 
     If they need a restart, its guests move to other members, and back afterwards.
     """
-    path = f"/api/hosts/{client.host(host)['id']}/update"
-    request = {"restart_guests": restart_guests, "restart_hosts": not no_restart}
+    request = {**_guests(restart_guests, shut_down_guests), "restart_hosts": not no_restart}
+    if started := _start_host(client, "update", host, request, dry_run, yes, output):
+        finish(client, started, waits, output)
+
+
+@click.command("restart")
+@host_argument
+@guests_option
+@shut_down_option
+@dry_run_option
+@wait_option
+@yes_option
+@output_option
+@click.pass_obj
+def restart_host(
+    client: Client,
+    host: str,
+    restart_guests: bool,
+    shut_down_guests: bool,
+    dry_run: bool,
+    waits: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Restart a member, and verify it.
+
+    Its guests move to other members, and back afterwards.
+    """
+    request = _guests(restart_guests, shut_down_guests)
+    if started := _start_host(client, "restart", host, request, dry_run, yes, output):
+        finish(client, started, waits, output)
+
+
+def _guests(restart_guests: bool, shut_down_guests: bool) -> Json:
+    """An older daemon refuses the second field."""
+    return {"restart_guests": restart_guests} | ({"shut_down_guests": True} if shut_down_guests else {})
+
+
+def _start_host(
+    client: Client, verb: str, host: str, request: Json, dry_run: bool, yes: bool, output: str
+) -> Json | None:
+    """Returns the operation, unless it is a dry run."""
+    path = f"/api/hosts/{client.host(host)['id']}/{verb}"
     report = client.post(path, request, dry_run="true")
     if dry_run and output == "json":
         print_json(report)
     show_checks([report])
-    if not dry_run:
-        confirm(f"Update {report['hostname']}?", yes)
-        finish(client, client.post(path, request), waits, output)
+    if dry_run:
+        return None
+    confirm(f"{verb.capitalize()} {report['hostname']}?", yes)
+    started: Json = client.post(path, request)
+    return started
 
 
 @click.command("update")
 @click.argument("hosts", nargs=-1, shell_complete=complete_host)
 @guests_option
+@shut_down_option
 @no_restart_option
 @click.option("--between", "window", metavar="22:00-06:00", help="Start updates only between these times.")
 @dry_run_option
@@ -75,6 +124,7 @@ def update_cluster(
     client: Client,
     hosts: tuple[str, ...],
     restart_guests: bool,
+    shut_down_guests: bool,
     no_restart: bool,
     window: str | None,
     dry_run: bool,
@@ -85,19 +135,48 @@ def update_cluster(
 
     `provd cluster renewal` shows the progress, and pauses, resumes or ends it.
     """
-    request = {
-        "hosts": [client.host(one)["id"] for one in hosts] or None,
-        "restart_guests": restart_guests,
-        "restart_hosts": not no_restart,
-        "window": window,
-    }
-    reports = client.post("/api/cluster/update", request, dry_run="true")["hosts"]
+    request = {**_guests(restart_guests, shut_down_guests), "restart_hosts": not no_restart, "window": window}
+    _start_cluster(client, "update", hosts, request, dry_run, yes, output)
+
+
+@click.command("restart")
+@click.argument("hosts", nargs=-1, shell_complete=complete_host)
+@guests_option
+@shut_down_option
+@click.option("--between", "window", metavar="22:00-06:00", help="Start restarts only between these times.")
+@dry_run_option
+@yes_option
+@output_option
+@click.pass_obj
+def restart_cluster(
+    client: Client,
+    hosts: tuple[str, ...],
+    restart_guests: bool,
+    shut_down_guests: bool,
+    window: str | None,
+    dry_run: bool,
+    yes: bool,
+    output: str,
+) -> None:
+    """Restart HOSTS one at a time. Default: all members.
+
+    `provd cluster renewal` shows the progress, and pauses, resumes or ends it.
+    """
+    request = {**_guests(restart_guests, shut_down_guests), "window": window}
+    _start_cluster(client, "restart", hosts, request, dry_run, yes, output)
+
+
+def _start_cluster(
+    client: Client, verb: str, hosts: Sequence[str], choices: Json, dry_run: bool, yes: bool, output: str
+) -> None:
+    path, request = f"/api/cluster/{verb}", {"hosts": [client.host(one)["id"] for one in hosts] or None}
+    reports = client.post(path, request | choices, dry_run="true")["hosts"]
     if dry_run and output == "json":
         print_json(reports)
     show_checks(reports)
     if not dry_run:
-        confirm(f"Update {', '.join(one['hostname'] for one in reports)}, in this order?", yes)
-        print_renewal(client.post("/api/cluster/update", request), output)
+        confirm(f"{verb.capitalize()} {', '.join(one['hostname'] for one in reports)}, in this order?", yes)
+        print_renewal(client.post(path, request | choices), output)
         click.echo("To see the progress: provd cluster renewal", err=True)
 
 
@@ -162,5 +241,6 @@ def show_checks(reports: Sequence[Json], *, with_updates: bool = True) -> None:
             raise Blocked(report["message"], report["checks"])
     for report in reports:
         if with_updates:
-            click.echo(f"{report['hostname']}: {report['pending']['summary']}", err=True)
+            summary = (report.get("outlook") or report["pending"])["summary"]
+            click.echo(f"{report['hostname']}: {summary}", err=True)
         print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)

@@ -1,4 +1,4 @@
-"""The API of updates and maintenance, and what the pages of hosts and cluster show about them."""
+"""The API of updates, restarts and maintenance, and what the pages of hosts and cluster show about them."""
 
 from collections.abc import Iterable, Sequence
 from typing import Annotated, TypedDict
@@ -6,10 +6,11 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, g
 
 from provd.domain.checks import CheckView, Result, checks_view
-from provd.domain.cluster.updates import Updates
+from provd.domain.cluster.updates import Outlook, Updates
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation
-from provd.domain.text.wording import capitalized
+from provd.domain.text.wording import capitalized, listed
+from provd.operations.renew_cluster import Request
 from provd.operations.start_update import (
     ClusterRestartRequest,
     ClusterUpdateRequest,
@@ -57,6 +58,16 @@ class PendingList(TypedDict):
     hosts: Sequence[PendingView]
 
 
+class OutlookView(TypedDict):
+    summary: str
+    """For people: what is installed, whether it restarts, and which guests are interrupted."""
+    restarts: bool
+    moved_with_restart: Sequence[int]
+    """These guests restart on their way to another member, and again on their way back."""
+    shut_down: Sequence[int]
+    """These guests are off while the member restarts."""
+
+
 class MemberCheckView(TypedDict):
     host_id: HostId
     hostname: str
@@ -65,6 +76,8 @@ class MemberCheckView(TypedDict):
     message: str
     checks: Sequence[CheckView]
     pending: PendingView
+    outlook: OutlookView | None
+    """null: it is blocked, or the check is for a maintenance."""
 
 
 class MemberCheckList(TypedDict):
@@ -75,11 +88,15 @@ def blueprint(parts: Parts) -> Blueprint:
     api = Blueprint("updates", __name__, url_prefix="/api")
     starter, pending = parts.update_starter, parts.pending_updates
 
-    def checked(reports: Iterable[PreflightReport], *, updates: bool) -> Response | None:
-        if not wants_fragment():
-            return None
-        views = [check_view(parts, one) for one in reports]
-        return fragment("cluster/update-checks.html", checked=views, updates=updates)
+    def views(reports: Iterable[PreflightReport], kind: Kind) -> list[MemberCheckView]:
+        return [check_view(parts, one, kind) for one in reports]
+
+    def checked(report: PreflightReport, kind: Kind) -> MemberCheckView | Response:
+        return _page(found := views([report], kind), kind) or found[0]
+
+    async def check_each(body: Request, kind: Kind) -> MemberCheckList | Response:
+        found = views((report for report, _ in await parts.cluster_renewer.check(body, kind)), kind)
+        return _page(found, kind) or {"hosts": found}
 
     @api.get("/hosts/<id:host_id>/updates")
     @endpoint
@@ -112,8 +129,7 @@ def blueprint(parts: Parts) -> Blueprint:
         """
         if not dry_run:
             return _started(await starter.start_member(host_id, g.actor, body))
-        report = (await starter.check(host_id, body)).report
-        return checked([report], updates=True) or check_view(parts, report)
+        return checked((await starter.check(host_id, body)).report, Kind.UPDATE)
 
     @api.post("/cluster/update")
     @endpoint
@@ -121,12 +137,10 @@ def blueprint(parts: Parts) -> Blueprint:
         body: ClusterUpdateRequest, *, dry_run: DryRun = False
     ) -> Accepted[RenewalStatus] | MemberCheckList | Response:
         """Update members one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
-        renewer = parts.cluster_renewer
-        if not dry_run:
-            await renewer.start(body, g.actor, Kind.UPDATE)
-            return Accepted({"renewal": renewal_view(parts)})
-        reports = [report for report, _ in await renewer.check(body, Kind.UPDATE)]
-        return checked(reports, updates=True) or {"hosts": [check_view(parts, one) for one in reports]}
+        if dry_run:
+            return await check_each(body, Kind.UPDATE)
+        await parts.cluster_renewer.start(body, g.actor, Kind.UPDATE)
+        return Accepted({"renewal": renewal_view(parts)})
 
     @api.post("/hosts/<id:host_id>/restart")
     @endpoint
@@ -140,7 +154,7 @@ def blueprint(parts: Parts) -> Blueprint:
         if not dry_run:
             return _started(await parts.restart_starter.start_member(host_id, g.actor, body))
         report, _ = await parts.restart_starter.check_member(host_id, body)
-        return checked([report], updates=False) or check_view(parts, report)
+        return checked(report, Kind.RESTART)
 
     @api.post("/cluster/restart")
     @endpoint
@@ -148,12 +162,10 @@ def blueprint(parts: Parts) -> Blueprint:
         body: ClusterRestartRequest, *, dry_run: DryRun = False
     ) -> Accepted[RenewalStatus] | MemberCheckList | Response:
         """Restart members one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
-        renewer = parts.cluster_renewer
-        if not dry_run:
-            await renewer.start(body, g.actor, Kind.RESTART)
-            return Accepted({"renewal": renewal_view(parts)})
-        reports = [report for report, _ in await renewer.check(body, Kind.RESTART)]
-        return checked(reports, updates=False) or {"hosts": [check_view(parts, one) for one in reports]}
+        if dry_run:
+            return await check_each(body, Kind.RESTART)
+        await parts.cluster_renewer.start(body, g.actor, Kind.RESTART)
+        return Accepted({"renewal": renewal_view(parts)})
 
     @api.post("/hosts/<id:host_id>/maintenance")
     @endpoint
@@ -164,7 +176,7 @@ def blueprint(parts: Parts) -> Blueprint:
         if not dry_run:
             return _started(await starter.start_maintenance(host_id, g.actor, body))
         report = (await starter.checks.start_maintenance(host_id, restart_guests=body.restart_guests)).report
-        return checked([report], updates=False) or check_view(parts, report)
+        return checked(report, Kind.MAINTENANCE)
 
     @api.delete("/hosts/<id:host_id>/maintenance")
     @endpoint
@@ -179,14 +191,41 @@ def _started(operation: Operation) -> Accepted[OperationView]:
     return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
 
 
-def check_view(parts: Parts, report: PreflightReport) -> MemberCheckView:
+def _page(views: Sequence[MemberCheckView], kind: Kind) -> Response | None:
+    return fragment("cluster/update-checks.html", checked=views, kind=kind) if wants_fragment() else None
+
+
+def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheckView:
+    pending = pending_view(parts, parts.fleet.host(report.host_id))
+    installs = pending["summary"] if kind is Kind.UPDATE else ""
+    has_outlook = kind is not Kind.MAINTENANCE and not report.blockers
     return {
         "host_id": report.host_id,
         "hostname": report.hostname,
         "verdict": report.verdict,
         "message": report.message,
         "checks": checks_view(report.checks),
-        "pending": pending_view(parts, parts.fleet.host(report.host_id)),
+        "pending": pending,
+        "outlook": _outlook_view(report.outlook, installs) if has_outlook else None,
+    }
+
+
+def _outlook_view(outlook: Outlook, installs: str) -> OutlookView:
+    interrupted = [
+        f"{what}: {listed([one.label for one in guests], 10)}"
+        for what, guests in (
+            ("Restarted to move", outlook.moved_with_restart),
+            ("Off meanwhile", outlook.shut_down),
+        )
+        if guests
+    ]
+    restart = ["It restarts", *(interrupted or ["No guest is interrupted"])]
+    sentences = [installs, *(restart if outlook.restarts else ["No restart"])]
+    return {
+        "summary": " ".join(f"{one}." for one in sentences if one),
+        "restarts": outlook.restarts,
+        "moved_with_restart": [one.vmid for one in outlook.moved_with_restart],
+        "shut_down": [one.vmid for one in outlook.shut_down],
     }
 
 

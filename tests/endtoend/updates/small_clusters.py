@@ -1,0 +1,59 @@
+"""Clusters in which provd knows every member, and what the tests of restarts share."""
+
+from contextlib import asynccontextmanager
+from functools import partial
+
+from deploy.lab.cluster.state import Guest
+from endtoend.cluster.test_members import cluster_with
+from endtoend.forked import start_provd
+
+SHUT_DOWN = {"restart_guests": True, "shut_down_guests": True}
+
+
+@asynccontextmanager
+async def cluster_of(directory, *numbers):
+    """Of release 9.2. Its first member only tells provd about the others."""
+    async with cluster_with(directory, *numbers, members=1) as (world, machines, hosts):
+        await world.call("POST", "/api/cluster")
+        await world.member_down("pve1")
+        with world.cluster.edit() as state:
+            del state.nodes["pve1"]
+            state.expected_votes, state.profile = state.configured_votes, "pve92"
+        await world.call("POST", "/api/cluster")
+        world.begun = len(world.cluster.history())
+        yield world, machines, hosts
+
+
+def _set(values):
+    for (module, name), value in values.items():
+        setattr(__import__(module, fromlist=[name]), name, value)
+
+
+def in_daemon(monkeypatch, module, **values):
+    """Sets attributes of a module in the process of each daemon that starts later."""
+    wanted = {(module.__name__, name): value for name, value in values.items()}
+    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=partial(_set, wanted)))
+
+
+def with_gpu(vmid, node, *, config=(), **more):
+    return Guest(vmid=vmid, node=node, config={"hostpci0": "0000:01:00.0", **dict(config)}, **more)
+
+
+def running(world):
+    return {guest.vmid for guest in world.cluster.read().guests if guest.status == "running"}
+
+
+def moments(world):
+    return world.cluster.history()[world.begun :]
+
+
+async def run(world, path, body=None, outcome="done"):
+    over = await world.until_over(await world.call("POST", path, body or {}, expect=202))
+    assert over["outcome"] == outcome, await world.messages(over)
+    return over
+
+
+async def dry_run(world, path, body=None):
+    """The answer, and its checks that are not OK by name."""
+    report = await world.call("POST", f"{path}?dry_run=true", body or {})
+    return report, {one["name"]: one for one in report["checks"] if one["result"] != "ok"}

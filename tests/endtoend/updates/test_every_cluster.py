@@ -1,0 +1,158 @@
+"""Updates and restarts with guests that cannot move, and in clusters of one and two members."""
+
+import json
+
+from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
+from endtoend.cluster.test_members import cluster_with, never_below_quorum
+from endtoend.cluster.test_renewal import until
+from endtoend.command import provd
+from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, dry_run, moments, run, running, with_gpu
+from endtoend.updates.test_update import UPDATE, blockers, places, returned
+from provd.domain.activity import Event
+
+
+async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+        with world.cluster.edit() as state:
+            state.guests += [
+                with_gpu(100, "pve3", name="media", config={"startup": "order=2"}),
+                with_gpu(101, "pve3", name="zigbee", config={"startup": "order=1"}),
+                with_gpu(102, "pve3", status="stopped", config={"onboot": "1"}),
+                Guest(vmid=103, node="pve3"),
+                Guest(vmid=104, node="pve3", type="lxc", name="wiki"),
+            ]
+            state.ha_resources += [HaResource(sid=f"vm:{vmid}", node="pve3") for vmid in (100, 103)]
+        before, path = places(world), f"/api/hosts/{host['id']}/update"
+        offer_updates(machine.root, KERNEL)
+        _, problems = await dry_run(world, path, {"restart_guests": True})
+        assert "--shut-down-guests" in problems["guests"]["advice"]
+        report, problems = await dry_run(world, path, SHUT_DOWN)
+        assert problems == {}
+        assert report["outlook"]["summary"] == (
+            "2 updates. It restarts. Restarted to move: 104 wiki. Off meanwhile: 100 media, 101 zigbee."
+        )
+
+        over = await run(world, path, SHUT_DOWN)
+        state, said = world.cluster.read(), await world.messages(over)
+        assert (places(world), running(world)) == (before, {100, 101, 103, 104})
+        assert [vmid for vmid in state.starts if vmid != 104] == [101, 100]
+        assert {one.state for one in state.ha_resources} == {"started"}
+        assert running_kernel(machine.root) == NEW_KERNEL
+        first = [line.split()[0] for line in said if line.startswith(("migrating", "Unpacking"))][0]
+        assert first == "migrating", "guests move from old packages to new ones"
+        assert never_below_quorum(world)
+        assert not any(moment.down or 103 in moment.stopped for moment in moments(world))
+        assert world.rows("SELECT * FROM leftovers") == []
+        assert not list(machine.root.glob("etc/systemd/system/pve-guests.service.d/*"))
+
+
+async def test_a_guest_that_does_not_shut_down_keeps_its_member_on(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+        with world.cluster.edit() as state:
+            state.guests += [with_gpu(100, "pve3"), with_gpu(101, "pve3", shuts_down=False)]
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        boots = machine.boots
+        over = await run(world, f"/api/hosts/{host['id']}/restart", SHUT_DOWN, outcome="failed")
+        assert "was not restarted, because these guests did not shut down: 101" in over["cause"]
+        if world.rows("SELECT * FROM leftovers"):
+            await run(world, f"/api/hosts/{host['id']}/repair")
+        state = world.cluster.read()
+        assert (machine.boots, running(world), state.starts) == (boots, {100, 101}, [100])
+        assert (state.ha_maintenance, state.ha_resources[0].state) == ([], "started")
+        assert world.rows("SELECT * FROM leftovers") == []
+
+
+async def test_a_guest_that_does_not_start_is_no_success(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, _, [host]):
+        with world.cluster.edit() as state:
+            state.guests += [with_gpu(100, "pve3"), with_gpu(101, "pve3", starts_on=["pve1"])]
+        over = await run(world, f"/api/hosts/{host['id']}/restart", SHUT_DOWN, outcome="failed")
+        assert "guest 101 did not start" in over["cause"]
+
+        # The owner has shut 100 down since, and has given 101 its device back.
+        with world.cluster.edit() as state:
+            state.guests[0].status, state.guests[1].starts_on = "stopped", []
+        await run(world, f"/api/hosts/{host['id']}/repair")
+        assert (running(world), world.rows("SELECT * FROM leftovers")) == ({101}, [])
+
+
+async def test_two_members_are_updated_while_no_watchdog_is_active(tmp_path):
+    async with cluster_of(tmp_path, 2, 3) as (world, machines, hosts):
+        with world.cluster.edit() as state:
+            state.guests += [
+                with_gpu(100, "pve2"),
+                Guest(vmid=101, node="pve2"),
+                Guest(vmid=102, node="pve3"),
+            ]
+            state.ha_resources += [HaResource(sid=f"vm:{one.vmid}", node=one.node) for one in state.guests]
+            state.profile = "pve91"
+        before = places(world)
+        for machine in machines:
+            offer_updates(machine.root, KERNEL)
+        assert await blockers(world, UPDATE, SHUT_DOWN) == ["fencing"]
+        with world.cluster.edit() as state:
+            state.profile = "pve92"
+        _, problems = await dry_run(world, f"/api/hosts/{hosts[0]['id']}/update", SHUT_DOWN)
+        assert list(problems) == ["quorum"]
+        assert "pve3 has no quorum for the minutes" in problems["quorum"]["message"]
+
+        await world.call("POST", UPDATE, SHUT_DOWN, expect=202)
+        assert [one["state"] for one in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
+        without_quorum = [moment for moment in moments(world) if not moment.quorate]
+        assert without_quorum
+        assert not any(moment.watched for moment in without_quorum)
+        assert {moment.expected_votes for moment in moments(world)} == {2}
+        assert {running_kernel(machine.root) for machine in machines} == {NEW_KERNEL}
+        state = world.cluster.read()
+        assert (places(world), running(world), state.ha_disarmed) == (before, set(before), False)
+        assert {one.state for one in state.ha_resources} == {"started"}
+        assert world.rows("SELECT * FROM leftovers") == []
+
+
+async def test_ha_that_the_owner_has_disarmed_stays_so(tmp_path):
+    async with cluster_of(tmp_path, 2, 3) as (world, _, [host, _other]):
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve3"))
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+            state.ha_disarmed = True
+        over = await run(world, f"/api/hosts/{host['id']}/restart")
+        assert world.cluster.read().ha_disarmed
+        assert Event.HA_ARMED not in await world.events(over)
+
+
+async def test_the_only_member_is_updated_and_restarted(tmp_path):
+    async with cluster_of(tmp_path, 2) as (world, [machine], [host]):
+        with world.cluster.edit() as state:
+            state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve2", type="lxc")]
+            state.guests.append(Guest(vmid=102, node="pve2", status="stopped", config={"onboot": "1"}))
+        offer_updates(machine.root, KERNEL)
+        boots, config = machine.boots, world.lab.configuration
+        refused = await provd("host", "update", "pve2", "-y", config=config)
+        assert (refused.code, "--shut-down-guests" in refused.err) == (3, True)
+        await run(world, f"/api/hosts/{host['id']}/update", SHUT_DOWN)
+        assert (running_kernel(machine.root), running(world)) == (NEW_KERNEL, {100, 101})
+
+        started = await provd(
+            "host", "restart", "pve2", "--shut-down-guests", "-y", "-o", "json", config=config
+        )
+        assert "pve2: It restarts. Off meanwhile: 100, 101." in started.err
+        assert (await world.until_over(json.loads(started.out)))["outcome"] == "done"
+        assert (machine.boots, running(world)) == (boots + 2, {100, 101})
+
+
+async def test_a_cluster_is_restarted_one_member_at_a_time(tmp_path):
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, machines, _):
+        with world.cluster.edit() as state:
+            state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve3")]
+        before, boots = places(world), [machine.boots + 1 for machine in machines]
+        offer_updates(machines[0].root, KERNEL)
+        started = await provd("cluster", "restart", "-y", config=world.lab.configuration)
+        assert started.code == 0, started.err
+        ended = await until(world, "ended_at")
+        assert (ended["kind"], [one["state"] for one in ended["hosts"]]) == ("restart", ["done", "done"])
+        await returned(world, before)
+        assert [machine.boots for machine in machines] == boots
+        assert running_kernel(machines[0].root) != NEW_KERNEL, "a restart installs nothing"
+        assert never_below_quorum(world)
+        assert not any(moment.down or moment.stopped for moment in moments(world))

@@ -1,0 +1,121 @@
+"""An update that breaks something stops there, and a bad kernel strands no member."""
+
+import pytest
+
+from bmc.emulators import open_redfish
+from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.machine.kernels import FIRST_KERNEL, Defect, break_kernel, use_systemd_boot
+from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, OFFER, TOOLS, offer_updates, running_kernel
+from deploy.lab.machine.root_directory import write_file
+from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.test_renewal import RENEWAL, until
+from endtoend.updates.small_clusters import SHUT_DOWN, in_daemon, run, running, with_gpu
+from endtoend.updates.test_update import UPDATE, calls, places
+from provd.domain.activity import Event
+from provd.operations.steps import reboot, verify
+
+PVESM = """#!/bin/sh
+grep -qs "confold dist-upgrade" "{root}/var/log/programs.log" && state=inactive || state=active
+echo "san zfs $state 100 10 90 10%"
+"""
+
+
+async def failed_update(world):
+    """The first member of a rolling update, which has paused."""
+    first, second = (await until(world, "paused"))["hosts"]
+    assert (first["state"], second["state"]) == ("failed", "waiting")
+    return await world.operation({"id": first["operation_id"]})
+
+
+async def test_a_kernel_without_network_is_given_up(tmp_path):
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
+        with world.cluster.edit() as state:
+            state.guests += [Guest(vmid=100, node="pve2"), with_gpu(101, "pve2")]
+        for machine in (two, three):
+            offer_updates(machine.root, KERNEL)
+        break_kernel(two.root, Defect.NO_NETWORK)
+        before, boots = places(world), two.boots
+        await world.call("POST", UPDATE, SHUT_DOWN, expect=202)
+        over = await failed_update(world)
+        assert f"kernel {NEW_KERNEL} did not work, so pve2 has returned to {FIRST_KERNEL}" in over["cause"]
+        assert "bridge port does not exist" in over["cause"]
+        assert Event.UPDATE_FELL_BACK in await world.events(over)
+        assert (two.boots, running_kernel(two.root)) == (boots + 2, FIRST_KERNEL)
+        assert (places(world), running(world)) == (before, {100, 101})
+        assert not calls(three, "--force-confold")
+
+
+@pytest.mark.parametrize("has_one_time_entry", [True, False])
+async def test_a_member_that_hangs_is_only_reset_into_the_old_kernel(
+    tmp_path, monkeypatch, has_one_time_entry
+):
+    in_daemon(monkeypatch, reboot, HANG_SECONDS=0, BOOT_SECONDS=600 if has_one_time_entry else 8)
+    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+
+        class Power:
+            on = True
+
+            async def power_on(self):
+                world.power_on(machine)
+
+            async def power_off(self):
+                await world.power_off(machine)
+
+        if has_one_time_entry:
+            use_systemd_boot(machine.root)
+        offer_updates(machine.root, KERNEL)
+        break_kernel(machine.root, Defect.HANGS)
+        async with open_redfish(tmp_path / "bmc", Power()) as bmc:
+            path = f"/api/hosts/{host['id']}"
+            await world.call("PATCH", path, {"options": {"power": [bmc.settings]}})
+            over = await run(world, f"{path}/update", outcome="failed")
+        if has_one_time_entry:
+            assert (bmc.orders, running_kernel(machine.root)) == (["reset 1"], FIRST_KERNEL)
+            assert f"kernel {NEW_KERNEL} did not work" in over["cause"]
+        else:
+            assert bmc.orders == []
+            assert f"choose kernel {FIRST_KERNEL} in the boot menu" in " ".join(over["advice"])
+
+
+async def test_a_storage_that_apt_has_broken_pauses_the_rest(tmp_path, monkeypatch):
+    in_daemon(monkeypatch, verify, SETTLE_SECONDS=15)
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
+        for machine in (two, three):
+            offer_updates(machine.root, TOOLS)
+        (pvesm := two.root / "usr/local/bin/pvesm").unlink(missing_ok=True)
+        pvesm.write_text(PVESM.format(root=two.root))
+        pvesm.chmod(0o755)
+        await world.call("POST", UPDATE, {}, expect=202)
+        assert "this worked before the update: storage san" in (await failed_update(world))["cause"]
+        assert not calls(three, "--force-confold")
+
+
+async def test_all_members_download_at_once_and_a_failure_moves_no_guest(tmp_path):
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve2"))
+        for machine in (two, three):
+            offer_updates(machine.root, KERNEL)
+        write_file(two.root / OFFER / "download-failure", "E: Failed to fetch a.deb  Hash Sum mismatch\n")
+        await world.call("POST", UPDATE, {}, expect=202)
+        over = await failed_update(world)
+        assert "Hash Sum mismatch" in over["cause"]
+        assert not [line for line in await world.messages(over) if line.startswith("migrating")]
+        assert (len(calls(three, "--download-only")), calls(three, "--force-confold")) == (1, [])
+
+
+async def test_a_wait_shows_its_reason_at_once(tmp_path):
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, _], [host, _other]):
+        offer_updates(two.root, TOOLS)
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve1"))
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve1", state="error"))
+        request = {"hosts": [host["id"]]}
+        [report] = (await world.call("POST", f"{UPDATE}?dry_run=true", request))["hosts"]
+        assert any("vm:100 is in state error" in one["message"] for one in report["checks"])
+        await world.call("POST", UPDATE, request, expect=202)
+        assert (await until(world, "waiting"))["waiting"] == "the HA service vm:100 is in state error"
+        with world.cluster.edit() as state:
+            state.ha_resources[0].state = "started"
+        await until(world, "ended_at")
+        assert (await world.call("GET", RENEWAL))["renewal"]["waiting"] is None
