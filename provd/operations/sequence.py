@@ -66,7 +66,7 @@ class Sequencer:
             return None
         cause = f"these steps did not succeed: {', '.join(row.title for row in failed)}"
         if kind.strict:  # The leftovers have the reasons.
-            raise Incomplete(cause)
+            raise Incomplete(failed[0].detail if len(failed) == 1 and failed[0].detail else cause)
         return Reason(cause, evidence=[row.detail for row in failed if row.detail])
 
     async def undo(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
@@ -76,9 +76,8 @@ class Sequencer:
         for step in self._to_undo(operation):
             if step.undo is not None and (problem := await _undo(context, step, step.undo)):
                 left.append(problem)
-        left += [
-            one.message for one in context.fleet.store.read(lambda db: leftovers.of(db, context.host_id))
-        ]
+        owed = context.fleet.store.read(lambda db: leftovers.of(db, context.host_id))
+        left += [one.message for one in owed if not one.message.endswith(_failure(reason.cause))]
         advice = [RETRY] if can_retry(context) else []
         return evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, *advice])
 
@@ -164,7 +163,7 @@ def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change:
     if outcome is Outcome.DONE:
         leftovers.resolve(db, context.host_id, step.name)
     else:
-        leftovers.put_failure(db, context.host_id, step.name, f"“{step.title}” failed: {detail.rstrip('.')}.")
+        leftovers.put_failure(db, context.host_id, step.name, f"“{step.title}” {_failure(detail)}")
     if step.commits is not None:
         operations.decide(db, operation, Outcome.DONE, step.commits)
         departures.release_lock(db, operation.id)
@@ -186,3 +185,7 @@ async def _undo(context: Context, step: Step, undo: Undo) -> str | None:
             lambda change: steps.set_undone(change.db, context.operation.id, step.name)
         )
     return left
+
+
+def _failure(detail: str) -> str:
+    return f"failed: {detail.rstrip('.')}."

@@ -418,5 +418,5 @@ async def test_a_migration_may_lead_to_the_node(read):
 
 async def test_a_restart_waits_for_the_member_that_a_rebuild_has_removed(read):
     facts = await read(RESTART, cluster=cluster(3).without_node("pve2"))
-    assert found(RESTART, facts, "quorum").blocks
+    assert "has no quorum for the minutes" in found(RESTART, facts, "quorum").message
     assert found(RESTART, evolve(facts, away=Away(returning=frozenset({"pve2"}))), "quorum").waits

@@ -8,6 +8,9 @@ and an HA service. The step rows give the time of each step, and these parts of 
     between   the time from the end of one member's operation to the start of the next one
 
 The rest is the work of the machines, and processor time.
+
+With `--downloads`, it updates one member and then five from a slow repository, and adds up how long their
+operations wait for downloads.
 """
 
 import argparse
@@ -28,11 +31,12 @@ import trio
 
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.installed_system import InstalledSystem
-from deploy.lab.machine.packages import KERNEL, offer_updates
+from deploy.lab.machine.packages import KERNEL, OFFER, TOOLS, offer_updates
 from endtoend.cluster.test_members import cluster_with
 from endtoend.forked import start_provd
 
 MEMBERS = (2, 3)
+DOWNLOAD_SECONDS = 60
 DELAYS = ("old_certificate", "mixed_certificates", "ring_stall", "quorum_seen", "ha_move", "cert_cache")
 SLEEP = """#!/bin/sh
 echo "[\\"pauses\\", \\"script $PPID\\", $(date +%s.%N), $1]" >>{log}
@@ -93,9 +97,10 @@ def own_time(world, log, operation):
     return found
 
 
-async def measure(world, log, title, path, *, by_step):
+async def run_to_end(world, path, body):
+    """Returns the operations that it has started."""
     [(last,)] = world.rows("SELECT coalesce(max(id), 0) FROM operations")
-    await world.call("POST", path, {"drain": True} if title == "rebuild" else {}, expect=202)
+    await world.call("POST", path, body, expect=202)
     busy = (
         "SELECT id FROM operations WHERE outcome IS NULL UNION SELECT id FROM renewals WHERE ended_at IS NULL"
     )
@@ -106,6 +111,11 @@ async def measure(world, log, title, path, *, by_step):
         f"SELECT id, started_at, finished_at, outcome FROM operations WHERE id > {last} ORDER BY id"
     )
     assert {outcome for *_, outcome in rows} == {"done"}, world.log.read_text()
+    return rows
+
+
+async def measure(world, log, title, path, *, by_step):
+    rows = await run_to_end(world, path, {"drain": True} if title == "rebuild" else {})
     steps = Counter()
     for operation, *_ in rows:
         steps.update({key: took / len(rows) for key, took in own_time(world, log, operation).items()})
@@ -155,10 +165,33 @@ async def main(directory, by_step):
             return lines + await run("update", "/api/cluster/update")
 
 
+async def downloads(directory):
+    waited = {}
+    async with cluster_with(directory, 2, 3, 4, 5, 6, members=1) as (world, machines, hosts):
+        for count in (1, 5):
+            for machine in machines[:count]:
+                offer_updates(machine.root, TOOLS)
+                (machine.root / OFFER / "download-seconds").write_text(str(DOWNLOAD_SECONDS))
+            body = {"hosts": [host["id"] for host in hosts[:count]]}
+            first = (await run_to_end(world, "/api/cluster/update", body))[0][0]
+            # A member's check waits for its download, and apt would fetch what is still missing.
+            rows = world.rows(
+                f"""SELECT started_at, ended_at FROM steps WHERE operation_id >= {first}
+                       AND name IN ('check_updates', 'download_updates', 'install_updates')"""
+            )
+            waited[count] = sum(seconds(ended) - seconds(began) for began, ended in rows)
+    return [
+        f"with downloads of {DOWNLOAD_SECONDS} s each, the steps that use apt take {waited[1]:.0f} s for one "
+        f"member and {waited[5]:.0f} s for five: {waited[5] / waited[1]:.2f} times as long"
+    ]
+
+
 if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--steps", action="store_true", help="also print each step")
+    parser.add_argument("--downloads", action="store_true", help="measure the wait for a slow repository")
     arguments = parser.parse_args()
+    job = downloads if arguments.downloads else partial(main, by_step=arguments.steps)
     with TemporaryDirectory() as directory, patch("sys.stdout", open(os.devnull, "w")):
-        result = trio.run(main, Path(directory), arguments.steps)
+        result = trio.run(job, Path(directory))
     print(*result, f"load average: {os.getloadavg()[0]:.1f} on {os.cpu_count()} cores", sep="\n")

@@ -29,7 +29,9 @@ async def read_fencing(member: Member, node: str) -> Fencing:
     state = next((row.get("armed-state") for row in found if row.get("type") == "fencing"), None)
     watched = [row for row in found if _WATCHED.search(str(row.get("status")))]
     if state == "disarmed":
-        return Fencing.ARMED if any(row.get("node") != node for row in watched) else Fencing.DISARMED
+        # The master stays active without its watchdog.
+        late = [row for row in watched if row.get("type") == "lrm" and row.get("node") != node]
+        return Fencing.ARMED if late else Fencing.DISARMED
     # The watchdog stays open for ten minutes after the last service was removed.
     if not watched and not any(
         row.get("type") == "service" and row.get("state") != "ignored" for row in found

@@ -11,6 +11,7 @@ from deploy.lab.machine import data_disks, packages
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.root_directory import write_file
+from endtoend.updates.small_clusters import SHUT_DOWN, with_gpu
 from provd.domain.operations import Kind
 from provd.operations.kinds.registry import KINDS
 from provd.operations.kinds.repair import REPAIRS
@@ -25,6 +26,9 @@ class Scenario:
     """A running member with guests. `prepare` makes its kind of operation possible, `start` starts one."""
 
     is_dead = False
+    others = 2
+    lacks = frozenset()
+    """The steps of its kind that it does not need. Another scenario does."""
 
     def __init__(self, world):
         self.world = world
@@ -188,11 +192,13 @@ class Repair(Rebuild):
             await self.wait()
             for unused in self.faults.iterdir():
                 unused.unlink()
-                if unused.name in KINDS[Kind.REPLACE].steps.keys() - KINDS[Kind.REBUILD].steps.keys():
+                if unused.name not in KINDS[Kind.REBUILD].steps:
                     self.leave_behind(unused.name)
 
     def leave_behind(self, step):
-        """Like a replacement."""
+        """Like a replacement, or a restart in a cluster of two."""
+        with self.world.cluster.edit() as state:
+            state.profile = "pve92"
         with closing(sqlite3.connect(self.world.database, timeout=TIMEOUT)) as db, db:
             leftovers.put(db, 1, step, "The test has left this.")
 
@@ -209,9 +215,19 @@ class Profile(Repair):
 
 
 class Update(Rebuild):
-    """Each attempt finds a newer kernel."""
+    """Each attempt finds a newer kernel. An HA service cannot move."""
 
     kernel = 0
+    lacks = frozenset({"disarm_ha", "arm_ha"})
+
+    async def set_up(self):
+        await super().set_up()
+        self.add_guest_that_stays()
+
+    def add_guest_that_stays(self):
+        with self.world.cluster.edit() as state:
+            state.guests.append(with_gpu(102, NAME))
+            state.ha_resources.append(HaResource(sid="vm:102", node=NAME))
 
     async def start(self):
         await self.until_up()
@@ -219,7 +235,7 @@ class Update(Rebuild):
         packages.offer_updates(
             self.machine.root, [(f"proxmox-kernel-7.0.{self.kernel:02}-1-pve-signed", "", "7")]
         )
-        await self.post("update")
+        await self.post("update", SHUT_DOWN)
 
     async def until_up(self):
         with trio.fail_after(TIMEOUT):
@@ -232,7 +248,7 @@ class Update(Rebuild):
     async def recover(self):
         await self.until_up()
         if await self.leftovers():
-            await self.post("update")
+            await self.post("update", SHUT_DOWN)
             await self.wait()
         await self.check_whole()
 
@@ -243,9 +259,47 @@ class Update(Rebuild):
         assert await self.leftovers() == {}
         assert {guest.node for guest in cluster.guests} == {NAME}
         assert (cluster.ha_maintenance, cluster.ceph_noout, self.machine.wipes()) == ([], [], 0)
+        assert ({one.status for one in cluster.guests}, cluster.ha_disarmed) == ({"running"}, False)
+        assert {one.state for one in cluster.ha_resources} == {"started"}
+
+
+class Restart(Update):
+    """In a cluster of two, which loses its quorum."""
+
+    others = 1
+    lacks = frozenset(
+        {"suspend_replication", "resume_replication", "hold_ceph", "end_noout", "wait_for_ceph"}
+    )
+
+    async def set_up(self):
+        await Scenario.set_up(self)
+        self.add_guest_that_stays()
+        with self.world.cluster.edit() as state:
+            state.profile = "pve92"
+
+    def fill_disks(self):
+        self.data = {}
+
+    async def start(self):
+        await self.until_up()
+        if "arm_ha" in await self.leftovers():
+            await self.recover()
+        await self.post("restart", SHUT_DOWN)
+
+    async def recover(self):
+        await self.until_up()
+        if await self.leftovers():
+            await self.post("repair")
+            await self.wait()
+        await self.check_whole()
 
 
 class Maintenance(Update):
+    lacks = frozenset()
+
+    def add_guest_that_stays(self):
+        """It would block a maintenance."""
+
     async def start(self):
         await self.post("maintenance")
 
@@ -336,6 +390,7 @@ SCENARIOS = {
     Kind.WIPE: Wipe,
     Kind.INSPECTION: Inspection,
     Kind.UPDATE: Update,
+    Kind.RESTART: Restart,
     Kind.MAINTENANCE: Maintenance,
     Kind.RETURN: Return,
 }

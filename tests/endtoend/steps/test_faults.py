@@ -25,7 +25,8 @@ FAULTS = ("fail", "cancel", "kill")
 
 def cases():
     for kind, definition in KINDS.items():
-        random, names = Random(f"{kind} {os.environ.get('PROVD_SEED')}"), list(definition.steps)
+        random = Random(f"{kind} {os.environ.get('PROVD_SEED')}")
+        names = [name for name in definition.steps if name not in SCENARIOS[kind].lacks]
         if os.environ.get("PROVD_ALL_FAULTS"):
             plans = {fault: dict.fromkeys(names, fault) for fault in FAULTS}
         else:
@@ -40,9 +41,14 @@ def cases():
             yield pytest.param(kind, breaks, id=f"{kind}-{title}")
 
 
+def test_each_step_has_a_scenario():
+    needed = {name for kind, one in KINDS.items() for name in one.steps.keys() - SCENARIOS[kind].lacks}
+    assert needed == {name for one in KINDS.values() for name in one.steps}
+
+
 @pytest.mark.parametrize(("kind", "breaks"), list(cases()))
 async def test_a_broken_step_keeps_the_promises(tmp_path, monkeypatch, kind, breaks):
-    async with open_world(tmp_path, members=2, trusted=True) as world:
+    async with open_world(tmp_path, members=SCENARIOS[kind].others, trusted=True) as world:
         scenario = SCENARIOS[kind](world)
         breakable = partial(start_provd, before=partial(install, scenario.faults))
         monkeypatch.setattr("endtoend.world.start_provd", breakable)
@@ -108,7 +114,9 @@ async def check_promises(scenario):
     assert set(world.rows("SELECT detail FROM steps WHERE outcome = 'failed'")) <= {(CAUSE,)}
     assert world.rows("SELECT * FROM locks") == []
     assert world.rows("SELECT id FROM operations WHERE coalesce(sealed_key, sealed_answer) NOTNULL") == []
-    assert all(moment.quorate and not moment.down for moment in world.cluster.history()[world.begun :])
+    for moment in world.cluster.history()[world.begun :]:
+        assert moment.quorate or (scenario.others == 1 and not moment.watched)
+        assert not moment.down
     [(orders,)] = world.rows(
         "SELECT count(*) FROM operations WHERE answered_at NOTNULL OR id IN (SELECT operation_id FROM wipes)"
     )
@@ -119,6 +127,8 @@ async def check_promises(scenario):
         cluster, left = world.cluster.read(), await scenario.leftovers()
         assert not cluster.ha_maintenance or "end_maintenance" in left
         assert not cluster.ceph_noout or "end_noout" in left
+        assert not cluster.ha_disarmed or "arm_ha" in left
+        assert all(one.state != "ignored" for one in cluster.ha_resources) or "return_to_ha" in left
         assert all(job.complete and not job.disable for job in cluster.replication) or (
             "resume_replication" in left
         )

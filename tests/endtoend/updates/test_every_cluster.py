@@ -39,7 +39,7 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
         assert [vmid for vmid in state.starts if vmid != 104] == [101, 100]
         assert {one.state for one in state.ha_resources} == {"started"}
         assert running_kernel(machine.root) == NEW_KERNEL
-        first = [line.split()[0] for line in said if line.startswith(("migrating", "Unpacking"))][0]
+        first = next(line.split()[0] for line in said if line.startswith(("migrating", "Unpacking")))
         assert first == "migrating", "guests move from old packages to new ones"
         assert never_below_quorum(world)
         assert not any(moment.down or 103 in moment.stopped for moment in moments(world))
@@ -129,7 +129,7 @@ async def test_the_only_member_is_updated_and_restarted(tmp_path):
         offer_updates(machine.root, KERNEL)
         boots, config = machine.boots, world.lab.configuration
         refused = await provd("host", "update", "pve2", "-y", config=config)
-        assert (refused.code, "--shut-down-guests" in refused.err) == (3, True)
+        assert (refused.status, "--shut-down-guests" in refused.err) == (3, True)
         await run(world, f"/api/hosts/{host['id']}/update", SHUT_DOWN)
         assert (running_kernel(machine.root), running(world)) == (NEW_KERNEL, {100, 101})
 
@@ -148,7 +148,7 @@ async def test_a_cluster_is_restarted_one_member_at_a_time(tmp_path):
         before, boots = places(world), [machine.boots + 1 for machine in machines]
         offer_updates(machines[0].root, KERNEL)
         started = await provd("cluster", "restart", "-y", config=world.lab.configuration)
-        assert started.code == 0, started.err
+        assert started.status == 0, started.err
         ended = await until(world, "ended_at")
         assert (ended["kind"], [one["state"] for one in ended["hosts"]]) == ("restart", ["done", "done"])
         await returned(world, before)
