@@ -34,7 +34,7 @@ has() { case "$(command -v "$1")" in "$r"/*) ;; *) return 1 ;; esac; }
 
 # proxmox-boot-cleanup.service writes the same menus.
 wait_for_cleanup() {
-    limit=$(($(now) + 120))
+    limit=$(($(now) + 300))
     while is_starting proxmox-boot-cleanup.service && [ "$(now)" -lt "$limit" ]; do sleep 1; done
 }
 
