@@ -7,7 +7,7 @@
 #   preparing -> armed -> trying -> passing -> passed
 #                     \---------\-> fell_back
 
-export LC_ALL=C
+export LC_ALL=C LVM_SUPPRESS_FD_WARNINGS=1
 umask 022
 d="$r/var/lib/provd-boot-trial"
 units="$r/etc/systemd/system" unit=provd-boot-trial.service
@@ -23,7 +23,7 @@ put() {
 }
 this_boot() { cat "$r/proc/sys/kernel/random/boot_id"; }
 now() { cut -d . -f 1 /proc/uptime; }
-is_starting() { systemctl list-jobs --no-legend "$1" 2>/dev/null | grep -qF "$1"; }
+job_of() { systemctl list-jobs --no-legend "$1" 2>/dev/null | grep -F "$1"; }
 lock() { exec 9>"$r/run/provd-boot-trial.lock"; flock -w 600 9 || fail "the trial of the kernel is busy"; }
 unlock() { exec 9>&-; }
 
@@ -32,18 +32,16 @@ has() { case "$(command -v "$1")" in "$r"/*) ;; *) return 1 ;; esac; }
 
 # --- pins ---
 
-# proxmox-boot-cleanup.service writes the same menus.
-wait_for_cleanup() {
-    limit=$(($(now) + 300))
-    while is_starting proxmox-boot-cleanup.service && [ "$(now)" -lt "$limit" ]; do sleep 1; done
-}
+# Two runs of update-grub spoil each other's file. Call it after next-boot-pin is removed: proxmox-boot-cleanup.service
+# then no longer starts, but it may be running.
+wait_for_cleanup() { while job_of proxmox-boot-cleanup.service | grep -qw running; do sleep 1; done; }
 
 save_menus() { sync "$r"/etc/kernel/* "$r/etc/kernel" "$r/etc/default/grub.d" "$r/boot/grub/grub.cfg" "$r/boot/grub" 2>/dev/null || :; }
 
 # Each boot starts the old kernel from now on.
 choose_old() {
-    wait_for_cleanup
     rm -f "$r/etc/kernel/next-boot-pin"
+    wait_for_cleanup
     clear_one_shot && pin_kernel "$(get old)" && save_menus
 }
 
@@ -84,11 +82,11 @@ choose_new_once() {
 
 # Brings back the owner's pin, or none. A pin that somebody has changed meanwhile stays.
 release() {
+    [ "$(first_line "$r/etc/kernel/next-boot-pin")" != "$(get new)" ] || rm -f "$r/etc/kernel/next-boot-pin"
     wait_for_cleanup
     clear_one_shot || return
     pin="$(first_line "$r/etc/kernel/proxmox-boot-pin")"
     [ "$pin" != "$(get old)" ] || pin="$(get owner-pin)"
-    [ "$(first_line "$r/etc/kernel/next-boot-pin")" != "$(get new)" ] || rm -f "$r/etc/kernel/next-boot-pin"
     if [ -n "$pin" ] && [ -e "$r/boot/vmlinuz-$pin" ]; then
         pin_kernel "$pin" || return
     else
@@ -289,7 +287,7 @@ watch() {
     began="$(now)"
     deadline=$((began + patience))
     while [ "$(get state)" = trying ] && ! has_network && [ "$(now)" -lt "$deadline" ]; do
-        ! is_starting networking.service || [ "$(now)" -gt $((began + 2 * patience)) ] || deadline=$(($(now) + patience))
+        [ -z "$(job_of networking.service)" ] || [ "$(now)" -gt $((began + 2 * patience)) ] || deadline=$(($(now) + patience))
         sleep 1
     done
     lock

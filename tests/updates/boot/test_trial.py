@@ -176,6 +176,15 @@ async def test_the_next_boot_completes_an_interrupted_success(node):
     assert await choice(node) == (NEW, True)
 
 
+async def test_does_not_write_the_menu_while_proxmox_does(node):
+    await arm(node.run, PEERS)
+    job = "97 proxmox-boot-cleanup.service start running"
+    node.program("systemctl", f'cd "$PROVD_ROOT/run"; [ -e asked ] || echo {job}; : >asked')
+    node.program("proxmox-boot-tool", kernels.PROGRAMS["proxmox-boot-tool"])
+    await boot(node)
+    assert [call.split()[1] for call in node.calls()] == ["list-jobs", "list-jobs", "kernel"]
+
+
 async def test_provd_may_come_before_the_unit(node):
     await arm(node.run, PEERS)
     await boot(node, watch=False)
