@@ -10,7 +10,8 @@ boot_partitions() { grep -sxE '[0-9A-Fa-f]{4}-[0-9A-Fa-f]{4}' "$r/etc/kernel/pro
 
 # The file begins with four bytes of attributes. The text is UTF-16.
 efi_variable() {
-    tail -c +5 "$r/sys/firmware/efi/efivars/$1-4a67b082-0a4c-41cf-b6c7-440b29bb8c4f" 2>/dev/null | tr -d '\0'
+    # shellcheck disable=SC2002 # tail would seek, which efivarfs refuses.
+    cat "$r/sys/firmware/efi/efivars/$1-4a67b082-0a4c-41cf-b6c7-440b29bb8c4f" 2>/dev/null | tail -c +5 | tr -d '\0'
 }
 
 # on_partition UUID COMMAND...: runs the command in that boot partition. The mount ends with the subshell.
