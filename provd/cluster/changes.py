@@ -118,7 +118,7 @@ class ClusterAdmin:
 
     def witness_avoids(self, name: str) -> str:
         """The member that must not speak about `name`. Empty: it is the only one, so it has to."""
-        return name if len(self._connection.remembered()) > 1 else ""
+        return name if len(self._connection.listed_last()) > 1 else ""
 
     async def fencing(self, name: str) -> Fencing:
         """For a restart of the member `name`."""

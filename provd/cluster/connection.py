@@ -201,6 +201,11 @@ class ClusterConnection:
                     nursery.start_soon(ask, member)
         return found[0] if found else None
 
+    def listed_last(self) -> list[RememberedMember]:
+        """`remembered` also keeps some that have left."""
+        known = self.remembered()
+        return [one for one in known if one.seen_at == max(other.seen_at for other in known)]
+
     def remembered(self) -> tuple[RememberedMember, ...]:
         """The known members; none if they belong to another cluster than the configured one.
 
@@ -352,7 +357,8 @@ class ClusterConnection:
             if identity is not None:
                 self._access.identify_by(db, identity)
 
-        if gone or identity is not None or any(_is_changed(one, known.get(one.name.lower())) for one in seen):
+        is_changed = any(_is_changed(one, known.get(one.name.lower())) for one in seen)
+        if gone or identity is not None or is_changed or len(self.listed_last()) != len(seen):
             await self._store.write(write)
 
     def _new_identity(self, seen: Sequence[RememberedMember], served_by: Member) -> RememberedMember | None:

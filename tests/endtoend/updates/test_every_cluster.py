@@ -55,12 +55,10 @@ async def test_a_guest_that_does_not_shut_down_keeps_its_member_on(tmp_path):
         boots = machine.boots
         over = await run(world, f"/api/hosts/{host['id']}/restart", SHUT_DOWN, outcome="failed")
         assert "was not restarted, because these guests did not shut down: 101" in over["cause"]
-        if world.rows("SELECT * FROM leftovers"):
-            await run(world, f"/api/hosts/{host['id']}/repair")
         state = world.cluster.read()
         assert (machine.boots, running(world), state.starts) == (boots, {100, 101}, [100])
         assert (state.ha_maintenance, state.ha_resources[0].state) == ([], "started")
-        assert world.rows("SELECT * FROM leftovers") == []
+        assert world.rows("SELECT step FROM leftovers") == [("wait_for_boot",)]
 
 
 async def test_a_guest_that_does_not_start_is_no_success(tmp_path):
