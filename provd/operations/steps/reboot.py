@@ -206,6 +206,8 @@ async def _check_kernel(context: Context) -> str:
         await trial.end(ask)
         raise failure
     await trial.end(ask)
+    if progress.old_kernel:  # That may have removed the pin of the old kernel only now.
+        now = await packages.read_updates(context, refresh=False)
     # A pin for one boot has ended with that boot, so the next kernel can be another one by now.
     if (expected := progress.next_kernel or now.next_kernel) not in ("", now.kernel):
         message = (

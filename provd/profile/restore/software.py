@@ -14,6 +14,7 @@ _DEBIAN = re.compile(r"\b(stretch|buster|bullseye|bookworm|trixie|forky)\b")
 
 _OF_INSTALLATION = re.compile(
     r"(BOOT_IMAGE|root\w*|initrd|boot|resume\w*|cryptdevice|cryptopts|rd\.[\w.]+)=.*|ro|rw|quiet|vmlinuz|\$.*"
+    r"|panic=31"  # The trial of a kernel adds it for one boot.
 )
 PLAIN_ARGUMENT = re.compile(r"[\w.,:=/@+%!()-]+", re.ASCII)
 """Neither GRUB nor a shell interprets it."""

@@ -134,7 +134,7 @@ async def test_the_only_member_is_updated_and_restarted(tmp_path):
         started = await provd(
             "host", "restart", "pve2", "--shut-down-guests", "-y", "-o", "json", config=config
         )
-        assert "pve2: It restarts. Off meanwhile: 100, 101." in started.err
+        assert "pve2: It restarts. Off meanwhile: 100 guest100, 101 guest101." in started.err
         assert (await world.until_over(json.loads(started.out)))["outcome"] == "done"
         assert (machine.boots, running(world)) == (boots + 2, {100, 101})
 

@@ -7,6 +7,7 @@ import pytest
 import trio
 
 from deploy.lab.cluster.state import Guest
+from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from endtoend.cluster.test_members import cluster_with
@@ -77,6 +78,7 @@ async def test_the_member_comes_back_with_its_guests_while_provd_is_off(tmp_path
             "way to provd": "warning",
         }
 
+        machine.boot_order.put_first(DISK)  # Real firmware gets there when nobody answers.
         operation = await end_provd_in(world, own, "restart_member", path, SHUT_DOWN)
         with trio.fail_after(TIMEOUT):
             while machine.boots == boots:
