@@ -22,14 +22,20 @@ class Topic(StrEnum):
     """The hardware of a machine has changed."""
     CERTIFICATE = "certificate"
     """A certificate expires soon."""
+    UPDATES = "updates"
+    """New updates are pending for the cluster."""
 
 
 TOPICS: Mapping[Event, Topic] = {
     Event.OPERATION_DONE: Topic.READY,
     Event.CLUSTER_RENEWAL_DONE: Topic.READY,
     Event.OPERATION_FAILED: Topic.FAILED,
+    Event.CLUSTER_SCHEDULE_FAILED: Topic.FAILED,
     Event.OPERATION_PAUSED: Topic.ATTENTION,
     Event.CLUSTER_RENEWAL_PAUSED: Topic.ATTENTION,
+    Event.CLUSTER_SCHEDULE_NOT_STARTED: Topic.ATTENTION,
+    Event.CLUSTER_SCHEDULE_UNFINISHED: Topic.ATTENTION,
+    Event.UPDATE_FELL_BACK: Topic.ATTENTION,
     Event.JOIN_NEEDS_LOGIN: Topic.ATTENTION,
     Event.HOST_MACHINE_NEW: Topic.ATTENTION,
     Event.HOST_POWER_OFF_NEEDED: Topic.ATTENTION,
@@ -41,6 +47,7 @@ TOPICS: Mapping[Event, Topic] = {
     Event.HOST_SECOND_MACHINE: Topic.IDENTITY,
     Event.HOST_HARDWARE_CHANGED: Topic.HARDWARE,
     Event.CERTIFICATE_EXPIRES: Topic.CERTIFICATE,
+    Event.CLUSTER_UPDATES_PENDING: Topic.UPDATES,
 }
 """Nobody is notified about other events."""
 

@@ -1,7 +1,7 @@
 """The texts of notifications: what happened to which host, what to do, and where to read more."""
 
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 from attrs import frozen
@@ -17,9 +17,17 @@ MOST_LISTED = 10
 LONGEST_ENTRY = 300
 """Characters of each event in a list. Telegram accepts 4096 in a message, Discord 2000."""
 
-URGENCY = (Topic.IDENTITY, Topic.FAILED, Topic.ATTENTION, Topic.HARDWARE, Topic.CERTIFICATE, Topic.READY)
+URGENCY = (
+    Topic.IDENTITY,
+    Topic.FAILED,
+    Topic.ATTENTION,
+    Topic.HARDWARE,
+    Topic.CERTIFICATE,
+    Topic.UPDATES,
+    Topic.READY,
+)
 
-KINDS = {Topic.READY: "success", Topic.FAILED: "failure", Topic.IDENTITY: "failure"}
+KINDS = {Topic.READY: "success", Topic.FAILED: "failure", Topic.IDENTITY: "failure", Topic.UPDATES: "info"}
 """For the icon or colour of a message, as apprise names them. The others are warnings."""
 
 COUNTED = {
@@ -29,6 +37,14 @@ COUNTED = {
     Topic.IDENTITY: "with an unexpected machine",
     Topic.HARDWARE: "with changed hardware",
     Topic.CERTIFICATE: "expiring",
+    Topic.UPDATES: "about pending updates",
+}
+
+CLUSTER_TITLES: Mapping[str, str] = {
+    Event.CLUSTER_SCHEDULE_NOT_STARTED: "The scheduled update did not start",
+    Event.CLUSTER_SCHEDULE_UNFINISHED: "The scheduled update is not complete",
+    Event.CLUSTER_SCHEDULE_FAILED: "The scheduled update failed",
+    Event.CLUSTER_UPDATES_PENDING: "Updates are pending",
 }
 
 
@@ -67,6 +83,10 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
     text = line.message
     rolled = next((kind for kind in ROLLED if text.startswith(title_of(kind))), Kind.REBUILD)
     match topic:
+        case _ if line.event in CLUSTER_TITLES:
+            title = CLUSTER_TITLES[line.event]
+        case Topic.ATTENTION if line.event == Event.UPDATE_FELL_BACK:
+            title = f"{name} is back on its old kernel"
         case Topic.READY if line.event == Event.CLUSTER_RENEWAL_DONE:
             title = f"The cluster was {ROLLED[rolled]}"
         case Topic.ATTENTION if line.event == Event.CLUSTER_RENEWAL_PAUSED:
@@ -89,7 +109,7 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
             title = f"{name or 'provd'} needs attention"
     if operation is not None and topic is not Topic.HARDWARE:  # which the host's page shows
         path = f"/ops/{operation.id}"
-    elif line.event in (Event.CLUSTER_RENEWAL_DONE, Event.CLUSTER_RENEWAL_PAUSED):
+    elif line.event in (Event.CLUSTER_RENEWAL_DONE, Event.CLUSTER_RENEWAL_PAUSED, *CLUSTER_TITLES):
         path = "/cluster"
     else:
         path = f"/hosts/{line.host_id}" if line.host_id is not None else ""

@@ -89,6 +89,38 @@ def test_one_event(one: News, title: str, text: str, path: str) -> None:
     assert (message.title, message.text) == (title, f"{text}\n{URL}{path}")
 
 
+@pytest.mark.parametrize(
+    ("event", "message", "topic", "title"),
+    [
+        (
+            Event.CLUSTER_RENEWAL_PAUSED,
+            "the update of the cluster …",
+            "attention",
+            "The update of the cluster is paused",
+        ),
+        (
+            Event.CLUSTER_RENEWAL_PAUSED,
+            "the restart of the cluster …",
+            "attention",
+            "The restart of the cluster is paused",
+        ),
+        (Event.CLUSTER_SCHEDULE_NOT_STARTED, "…", "attention", "The scheduled update did not start"),
+        (Event.CLUSTER_SCHEDULE_UNFINISHED, "…", "attention", "The scheduled update is not complete"),
+        (Event.CLUSTER_SCHEDULE_FAILED, "…", "failed", "The scheduled update failed"),
+        (Event.CLUSTER_UPDATES_PENDING, "…", "updates", "Updates are pending"),
+    ],
+)
+def test_events_of_the_cluster_lead_to_its_page(event: Event, message: str, topic: str, title: str) -> None:
+    one = news_of(Activity(id=1, at=NOW, event=event, message=message), None, URL)
+    assert (one.topic, one.title, one.url) == (topic, title, f"{URL}/cluster")
+    assert message_of([one, one], 0, URL).title.startswith("provd: 2 ")
+
+
+def test_a_kernel_that_fell_back_needs_attention() -> None:
+    one = news(Event.UPDATE_FELL_BACK, operation(Kind.UPDATE))
+    assert (one.topic, one.title, one.url) == ("attention", "pve3 is back on its old kernel", f"{URL}/ops/7")
+
+
 def test_many_events_are_one_short_message() -> None:
     """Problems first. The others are counted, as are those that are too old."""
     ready = [news(Event.OPERATION_DONE, operation(outcome=Outcome.DONE), n) for n in range(28)]
