@@ -22,7 +22,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import InUse
 from provd.images.tool_access import ServedFiles
 from provd.netboot import boot_servers
-from provd.notifications import certificates
+from provd.notifications import certificates, pending_updates
 from provd.operations import inventory_outbox
 from provd.operations.hardware_history import MemberHardware
 from provd.profile.restore import spool
@@ -116,6 +116,9 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         if config.proxmox.snapshots:
             services.start_soon(running, "the regular snapshots", parts.snapshots.serve)
         services.start_soon(running, "the check for updates", parts.pending_updates.serve)
+        services.start_soon(running, "the schedule of updates", parts.update_scheduler.serve)
+        announce = partial(pending_updates.serve, parts.fleet, parts.pending_updates.members)
+        services.start_soon(running, "the notification of pending updates", announce)
         watch = partial(certificates.serve, parts.fleet, parts.cluster_monitor, https_expiry(config))
         services.start_soon(running, "the certificate check", watch)
         app = create_app(parts)

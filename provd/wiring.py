@@ -73,6 +73,7 @@ from provd.operations.registration import HostRegistry
 from provd.operations.renew_cluster import ClusterRenewer
 from provd.operations.replace import ReplaceStarter
 from provd.operations.runner import open_operations
+from provd.operations.scheduled_updates import UpdateScheduler
 from provd.operations.sequence import Sequencer
 from provd.operations.snapshots import RegularSnapshots
 from provd.operations.start_update import RestartStarter, UpdateStarter
@@ -277,6 +278,18 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 settings=settings,
             )
             monitor = ClusterMonitor(access, config.ssh, connection, member_keys, fleet, importer.follow)
+            renewer = ClusterRenewer(
+                fleet=fleet,
+                starters={
+                    Kind.REBUILD: rebuild_starter,
+                    Kind.UPDATE: update_starter,
+                    Kind.RESTART: restart_starter,
+                },
+                download=pending_updates.download,
+                passwords=passwords,
+                protection=protection,
+                survey=connection.survey,
+            )
             yield Parts(
                 config=config,
                 settings=settings,
@@ -312,17 +325,9 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     rebuilds=rebuild_starter,
                     creator=creator,
                 ),
-                cluster_renewer=ClusterRenewer(
-                    fleet=fleet,
-                    starters={
-                        Kind.REBUILD: rebuild_starter,
-                        Kind.UPDATE: update_starter,
-                        Kind.RESTART: restart_starter,
-                    },
-                    download=pending_updates.download,
-                    passwords=passwords,
-                    protection=protection,
-                    survey=connection.survey,
+                cluster_renewer=renewer,
+                update_scheduler=UpdateScheduler(
+                    fleet=fleet, renewer=renewer, pending=pending_updates, find_members=connection.member
                 ),
                 decommission_starter=decommission_starter,
                 replace_starter=ReplaceStarter(

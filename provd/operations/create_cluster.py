@@ -10,6 +10,7 @@ from provd.cluster.connect.revoke import key_remains, user_remains
 from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import parse_cluster_name
+from provd.domain.cluster.schedule import RunResult
 from provd.domain.errors import Conflict, Invalid, ProvdError
 from provd.domain.hosts import HostId
 from provd.domain.installation.products import Product
@@ -18,7 +19,7 @@ from provd.operations.rebuild import RebuildRequest, RebuildStarter, check_selec
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport, run_checks
 from provd.store import operations
-from provd.store.cluster import created_cluster, hosted_members, member_machines, members, renewals
+from provd.store.cluster import created_cluster, hosted_members, member_machines, members, renewals, schedule
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 
@@ -134,5 +135,7 @@ def forget_cluster(change: Change) -> None:
     created_cluster.forget(change.db)
     member_machines.retire(change.db)
     renewals.end(change.db, change.at)  # it would go on with the next cluster
+    schedule.remove(change.db)
+    schedule.end_run(change.db, RunResult.UNFINISHED, "the cluster was removed from provd", change.at)
     members.forget(change.db, [one.name for one in members.everyone(change.db)])
     hosted_members.replace_all(change.db, ())

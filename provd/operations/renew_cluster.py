@@ -5,8 +5,9 @@
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
+from datetime import datetime
 from math import inf
-from typing import Annotated, Protocol
+from typing import Annotated, Protocol, TypeVar
 
 import trio
 from attrs import define, evolve, field, frozen
@@ -16,6 +17,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.checks import waiting
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.renewal import (
+    Expire,
     Finish,
     MemberOptions,
     Pause,
@@ -28,7 +30,9 @@ from provd.domain.cluster.renewal import (
     title_of,
     unsettled,
 )
+from provd.domain.cluster.schedule import HOW_TO_RESUME, RunResult, keeps_running
 from provd.domain.cluster.untested import Untested
+from provd.domain.cluster.updates import Updates
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, NotFound, ProvdError, StoreUnavailable
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.restore import Restore
@@ -40,8 +44,8 @@ from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport
 from provd.preflight.protection import Protection, runs_provd
 from provd.store import hosts, leftovers
-from provd.store.cluster import maintenance, renewals
-from provd.store.database import now
+from provd.store.cluster import maintenance, renewals, schedule, updates
+from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
 from provd.system.polling import Pauses
 from provd.updates.pending import AT_ONCE
@@ -85,6 +89,16 @@ class RenewalRequest:
 
 
 Request = RenewalRequest | ClusterUpdateRequest | ClusterRestartRequest
+Options = TypeVar("Options", ClusterUpdateRequest, Renewal)
+
+
+@frozen
+class Scheduled:
+    """Makes an update a scheduled one."""
+
+    closes_at: datetime
+    claim: Callable[[Change], None]
+    """Runs in the transaction that starts it, and can refuse that."""
 
 
 @define
@@ -109,7 +123,9 @@ class ClusterRenewer:
     def latest(self) -> Renewal | None:
         return self.fleet.store.read(renewals.latest)
 
-    async def check(self, request: Request, kind: Kind = Kind.REBUILD) -> list[tuple[PreflightReport, Facts]]:
+    async def check(
+        self, request: Request, kind: Kind = Kind.REBUILD, *, scheduled: bool = False
+    ) -> list[tuple[PreflightReport, Facts]]:
         """Run the checks of each host in the order of their rebuilds, without starting anything.
 
         Raises `ClusterFailed`, `Conflict` and `Invalid`.
@@ -120,7 +136,7 @@ class ClusterRenewer:
                 "credentials.cluster_ssh_key_file or credentials.cluster_password_file"
             )
         survey = await self.survey()
-        checked = await self._check_each(self._in_order(survey, request, kind), request, kind)
+        checked = await self._check_each(self._in_order(survey, request, kind), request, kind, scheduled)
         if checked and not checked[0][0].blockers and (doubt := self._doubt(survey, checked[0][1].host)):
             first, facts = checked[0]
             message = f"{capitalized(title_of(kind))} waits until this is over: {doubt}."
@@ -129,7 +145,7 @@ class ClusterRenewer:
         return checked
 
     async def _check_each(
-        self, chosen: Sequence[Host], request: Request, kind: Kind
+        self, chosen: Sequence[Host], request: Request, kind: Kind, scheduled: bool
     ) -> list[tuple[PreflightReport, Facts]]:
         check = self.starters[kind].check_member
         if kind is Kind.REBUILD:
@@ -140,20 +156,37 @@ class ClusterRenewer:
         async def ask(host: Host) -> None:
             async with limit:
                 with suppress(NotFound):  # It was removed meanwhile.
-                    found[host.id] = await check(host.id, request)
+                    options = request
+                    if scheduled and isinstance(request, ClusterUpdateRequest):
+                        options = await self.unattended(host, request)
+                    found[host.id] = await check(host.id, options)
 
         async with trio.open_nursery() as nursery:  # Each one downloads its package lists.
             for host in chosen:
                 nursery.start_soon(ask, host)
         return [found[host.id] for host in chosen if host.id in found]
 
-    async def start(self, request: Request, by: str, kind: Kind = Kind.REBUILD) -> None:
+    async def unattended(self, host: Host, options: Options) -> Options:
+        """Without the restart if provd would stop with `host`: it would wait for an operator afterwards."""
+        own = self.protection.own_guest.last
+        if runs_provd(host):
+            return evolve(options, restart_hosts=False)
+        if own is None or not options.restart_hosts or not self.protection.own_guest_on(host):
+            return options
+        report, _ = await self.starters[Kind.UPDATE].check_member(host.id, options)
+        return evolve(options, restart_hosts=keeps_running(own, report.outlook))
+
+    async def start(
+        self, request: Request, by: str, kind: Kind = Kind.REBUILD, scheduled: Scheduled | None = None
+    ) -> None:
         """Nothing starts if a host is blocked. Raises `BlockedByChecks`, and like `check`."""
-        checked = await self.check(request, kind)
+        checked = await self.check(request, kind, scheduled=scheduled is not None)
         for report, _ in checked:
             report.raise_if_blocked()
 
         def write(change: Change) -> None:
+            if scheduled is not None:
+                scheduled.claim(change)
             renewals.start(
                 change.db,
                 [report.host_id for report, _ in checked],
@@ -167,6 +200,7 @@ class ClusterRenewer:
                 at=change.at,
                 kind=kind,
                 unarchived={report.host_id: facts.restoration.unarchived for report, facts in checked},
+                closes_at=scheduled.closes_at if scheduled is not None else None,
             )
             names = ", ".join(report.hostname for report, _ in checked)
             _note(change, Event.CLUSTER_RENEWAL_STARTED, f"{by} started {title_of(kind)}: {names}")
@@ -175,12 +209,19 @@ class ClusterRenewer:
         if kind is Kind.UPDATE:  # The first one downloads as a part of its update.
             await self.download([facts.host for _, facts in checked[1:]])
 
-    async def pause(self, reason: str) -> None:
-        """No further rebuild starts; the current one continues. Does nothing without an active renewal."""
+    async def pause(self, reason: str, *, by_operator: bool = False) -> None:
+        """No further rebuild starts; the current one continues. Does nothing without an active renewal.
+
+        A scheduled update ends instead, unless an operator pauses it.
+        """
 
         def write(change: Change) -> None:
             renewal = renewals.latest(change.db)
-            if renewal is not None and renewal.active and not renewal.paused:
+            if renewal is None or not renewal.active or renewal.paused:
+                return
+            if renewal.is_scheduled and not by_operator:
+                _end_scheduled(change, renewal, RunResult.FAILED, reason)
+            else:
                 renewals.pause(change.db, reason)
                 message = f"{renewal.title} is paused: {reason}"
                 _note(change, Event.CLUSTER_RENEWAL_PAUSED, message, Level.WARNING)
@@ -221,6 +262,7 @@ class ClusterRenewer:
             left = ", ".join(turn.hostname for turn in renewal.waiting) or "none"
             renewals.end(change.db, change.at)
             message = f"{by} ended {renewal.title}; left out: {left}"
+            schedule.end_run(change.db, RunResult.UNFINISHED, message, change.at)
             _note(change, Event.CLUSTER_RENEWAL_ENDED, message)
 
         async with self._starting:
@@ -240,8 +282,11 @@ class ClusterRenewer:
                     await self.pause(reason)
                 case Finish():
                     await self._finish()
+                case Expire():
+                    await self.fleet.change(_expire)
                 case Rebuild(turn):
-                    doubt = await self._rebuild(turn)
+                    # Look again at once: the window may have closed meanwhile, which nothing signals.
+                    doubt, seconds = await self._rebuild(turn), 0.0
             await self._publish(doubt)
             if not doubt:
                 settling = None
@@ -280,9 +325,8 @@ class ClusterRenewer:
             renewal = self.latest
             if renewal is None or next_step(renewal, now().astimezone()) != Rebuild(turn):
                 return ""
-            start = self.starters[renewal.kind].start_member
             try:
-                await start(turn.host_id, renewal.started_by, renewal)
+                await self._start_member(turn, renewal)
                 return ""
             except StoreUnavailable:
                 raise
@@ -290,6 +334,13 @@ class ClusterRenewer:
                 problem = str(exc)
         await self.pause(problem)
         return ""
+
+    async def _start_member(self, turn: Turn, renewal: Renewal) -> None:
+        seconds = inf if renewal.closes_at is None else (renewal.closes_at - now()).total_seconds()
+        with trio.move_on_after(max(0.0, seconds)):  # The checks can take minutes.
+            if renewal.is_scheduled:
+                renewal = await self.unattended(self.fleet.host(turn.host_id), renewal)
+            await self.starters[renewal.kind].start_member(turn.host_id, renewal.started_by, renewal)
 
     async def _finish(self) -> None:
         def write(change: Change) -> None:
@@ -302,8 +353,10 @@ class ClusterRenewer:
                 for one in leftovers.of(change.db, host.id)
             )
             result = f"has ended with leftovers. {left}" if left else "is complete"
-            level = Level.WARNING if left else Level.INFO
-            _note(change, Event.CLUSTER_RENEWAL_DONE, f"{renewal.title} {result}", level)
+            due = _restarts_left(change.db, renewal)
+            message = ". ".join([f"{renewal.title} {result.rstrip('.') if due else result}", *due])
+            schedule.end_run(change.db, RunResult.DONE, message, change.at)
+            _note(change, Event.CLUSTER_RENEWAL_DONE, message, Level.WARNING if left or due else Level.INFO)
 
         await self.fleet.change(write)
 
@@ -334,6 +387,37 @@ def _active(change: Change) -> Renewal:
     if renewal is None or not renewal.active:
         raise Conflict("the cluster is not being renewed")
     return renewal
+
+
+def _expire(change: Change) -> None:
+    if (renewal := renewals.latest(change.db)) is not None and renewal.active and renewal.is_scheduled:
+        _end_scheduled(change, renewal, RunResult.UNFINISHED, "its window has closed")
+
+
+def _end_scheduled(change: Change, renewal: Renewal, result: RunResult, reason: str) -> None:
+    said = [f"the scheduled update has ended: {reason.rstrip('.')}"]
+    if left := ", ".join(turn.hostname for turn in renewal.waiting):
+        said.append(f"Not updated: {left}")
+    message = ". ".join(said)
+    renewals.end(change.db, change.at)
+    schedule.end_run(change.db, result, message, change.at)
+    if schedule.get(change.db) is not None and schedule.failures(change.db):
+        message = f"{message}. {HOW_TO_RESUME}"
+    event = Event.CLUSTER_SCHEDULE_FAILED if result is RunResult.FAILED else Event.CLUSTER_SCHEDULE_UNFINISHED
+    _note(change, event, message, Level.WARNING)
+
+
+def _restarts_left(db: Db, renewal: Renewal) -> list[str]:
+    """A sentence for each restart that `unattended` has taken out, and that is due."""
+    return [
+        f"{turn.hostname} was not restarted, because provd could stop with it. "
+        f"Run `provd host restart {turn.hostname}`"
+        for turn in renewal.turns
+        if renewal.is_scheduled and renewal.restart_hosts and turn.operation is not None
+        if not updates.progress(db, turn.operation.id).may_restart
+        if (report := updates.report_of(db, turn.host_id)) is not None
+        if isinstance(report.updates, Updates) and report.updates.restart_due
+    ]
 
 
 def _note(change: Change, event: Event, message: str, level: Level = Level.INFO) -> None:

@@ -40,6 +40,7 @@ from provd.operations.registration import HostRegistry
 from provd.operations.renew_cluster import ClusterRenewer
 from provd.operations.replace import ReplaceStarter
 from provd.operations.runner import Operations
+from provd.operations.scheduled_updates import UpdateScheduler
 from provd.operations.sequence import Sequencer
 from provd.operations.snapshots import RegularSnapshots
 from provd.operations.start_update import RestartStarter, UpdateStarter
@@ -84,6 +85,7 @@ class Parts:
     member_importer: MemberImporter
     machine_adder: MachineAdder
     cluster_renewer: ClusterRenewer
+    update_scheduler: UpdateScheduler
     decommission_starter: DecommissionStarter
     replace_starter: ReplaceStarter
     snapshots: RegularSnapshots

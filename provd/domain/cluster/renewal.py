@@ -130,6 +130,8 @@ class Renewal:
     restore: Restore = Restore.ESSENTIALS
     accept_untested: tuple[Untested, ...] = ()
     window: Window | None = None
+    closes_at: datetime | None = None
+    """Only in a scheduled update: the end of its one window. A problem ends it instead of pausing it."""
     paused: str = ""
     """Why it waits until an operator resumes it, as a sentence without full stop. Empty: it does not."""
     turns: tuple[Turn, ...] = ()
@@ -142,6 +144,10 @@ class Renewal:
     @property
     def active(self) -> bool:
         return self.ended_at is None
+
+    @property
+    def is_scheduled(self) -> bool:
+        return self.closes_at is not None
 
     @property
     def current(self) -> Turn | None:
@@ -176,7 +182,12 @@ class Finish:
     pass
 
 
-def next_step(renewal: Renewal, at: datetime) -> Rebuild | Wait | Pause | Finish:
+@frozen
+class Expire:
+    """End a scheduled update, because its window has closed."""
+
+
+def next_step(renewal: Renewal, at: datetime) -> Rebuild | Wait | Pause | Finish | Expire:
     """`at` is a local time."""
     if not renewal.active or renewal.paused:
         return Wait()
@@ -189,6 +200,8 @@ def next_step(renewal: Renewal, at: datetime) -> Rebuild | Wait | Pause | Finish
         return Pause(problem)
     if not renewal.waiting:
         return Finish()
+    if renewal.closes_at is not None:
+        return Rebuild(renewal.waiting[0]) if at < renewal.closes_at else Expire()
     if renewal.window is not None and not renewal.window.includes(at):
         return Wait(renewal.window.next_opening(at))
     return Rebuild(renewal.waiting[0])

@@ -29,14 +29,14 @@ def start(
     restart_hosts: bool = True,
     shut_down_guests: bool = False,
     unarchived: Mapping[HostId, frozenset[str] | None] = MappingProxyType({}),
+    closes_at: datetime | None = None,
 ) -> None:
     """Raises `Conflict` if there is an active one."""
-    if (former := latest(db)) is not None and former.active:
-        raise Conflict(f"the cluster is being {ROLLED[former.kind]} already")
+    require_none(db)
     cursor = db.execute(
         "INSERT INTO renewals"
         " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, restart_hosts,"
-        " shut_down_guests) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        " shut_down_guests, closes_at) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
         (
             started_by,
             timestamp(at),
@@ -47,6 +47,7 @@ def start(
             " ".join(accept_untested),
             restart_hosts,
             shut_down_guests,
+            timestamp(closes_at) if closes_at is not None else None,
         ),
     )
     db.executemany(
@@ -57,6 +58,12 @@ def start(
             for position, host_id in enumerate(host_ids)
         ],
     )
+
+
+def require_none(db: Db) -> None:
+    """Raises `Conflict` if there is an active one."""
+    if (former := latest(db)) is not None and former.active:
+        raise Conflict(f"the cluster is being {ROLLED[former.kind]} already")
 
 
 def latest(db: Db) -> Renewal | None:
@@ -72,6 +79,7 @@ def latest(db: Db) -> Renewal | None:
         restart_hosts=bool(row["restart_hosts"]),
         shut_down_guests=bool(row["shut_down_guests"]),
         window=Window.parse(row["window"]) if row["window"] else None,
+        closes_at=optional_moment(row["closes_at"]),
         restore=Restore(row["restore"]),
         accept_untested=tuple(map(Untested, row["accept_untested"].split())),
         paused=row["paused"],

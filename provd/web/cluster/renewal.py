@@ -37,6 +37,8 @@ class RenewalView(TypedDict):
     """From the usual times of earlier rebuilds."""
     window: str | None
     """Rebuilds start only between these local times of provd."""
+    closes_at: Time | None
+    """Only in a scheduled update: it starts no member after this time, and a problem ends it."""
     restart_guests: bool
     restart_hosts: bool
     """false: an update only installs."""
@@ -91,7 +93,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def pause_renewal() -> RenewalStatus:
         """Start no further rebuild. The current one continues."""
-        await renewer.pause(f"{g.actor} paused it")
+        await renewer.pause(f"{g.actor} paused it", by_operator=True)
         return {"renewal": renewal_view(parts)}
 
     @routes.post("/resume")
@@ -134,6 +136,7 @@ def renewal_view(parts: Parts) -> RenewalView | None:
         "ended_at": rfc3339(renewal.ended_at) if renewal.ended_at is not None else None,
         "expected_end": rfc3339(end) if end is not None else None,
         "window": str(renewal.window) if renewal.window is not None else None,
+        "closes_at": rfc3339(renewal.closes_at) if renewal.closes_at is not None else None,
         "restart_guests": renewal.restart_guests,
         "restart_hosts": renewal.restart_hosts,
         "shut_down_guests": renewal.shut_down_guests,

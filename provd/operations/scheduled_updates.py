@@ -1,0 +1,172 @@
+"""Starts an update of the cluster when a window of the schedule opens. `ClusterRenewer` runs and ends it.
+
+A window is used up in the transaction that starts its run, or that says why none starts. So provd repeats the
+checks if it stops during them, and never starts twice.
+"""
+
+from collections.abc import Awaitable, Callable
+from datetime import datetime, tzinfo
+
+import trio
+from attrs import evolve, frozen
+
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.cluster.schedule import (
+    HOW_TO_RESUME,
+    Opening,
+    Run,
+    RunResult,
+    Schedule,
+    is_current,
+    next_opening,
+    suspension,
+)
+from provd.domain.cluster.updates import Updates
+from provd.domain.errors import Conflict, ProvdError, StoreUnavailable
+from provd.domain.hosts import Host
+from provd.domain.operations import Kind
+from provd.operations.renew_cluster import ClusterRenewer, Scheduled
+from provd.operations.start_update import ClusterUpdateRequest
+from provd.store import operations
+from provd.store.cluster import renewals
+from provd.store.cluster import schedule as stored
+from provd.store.database import Db, now
+from provd.store.host_changes import Change, Fleet
+from provd.updates.pending import PendingUpdates
+
+LOOK_SECONDS = 60.0
+"""The longest sleep, because the clock can be set meanwhile."""
+STARTED_BY = "the schedule"
+
+
+@frozen(kw_only=True, eq=False)
+class UpdateScheduler:
+    fleet: Fleet
+    renewer: ClusterRenewer
+    pending: PendingUpdates
+    find_members: Callable[[], Awaitable[object]]
+    clock: Callable[[], datetime] = now
+    zone: tzinfo | None = None
+    """None: that of provd's machine."""
+
+    def upcoming(self, db: Db) -> tuple[Schedule, Opening] | None:
+        """The schedule with its next window, which may be open. None: it is off."""
+        if (schedule := stored.get(db)) is None:
+            return None
+        return schedule, next_opening(schedule, self.clock(), stored.used(db), self.zone)
+
+    async def save(self, schedule: Schedule, by: str) -> None:
+        """Starts nothing now: a window that is open is skipped. A suspended schedule stays suspended."""
+
+        def write(change: Change) -> None:
+            if (former := stored.get(change.db)) == schedule:
+                return
+            if former is None:
+                stored.accept_failures(change.db)
+            first = next_opening(schedule, at := self.clock(), (), self.zone)
+            stored.put(change.db, schedule, skipped=first.name if first.opens_at <= at else "")
+            _note_change(change, f"{by} scheduled updates for {schedule}: {schedule.options}")
+
+        await self.fleet.change(write)
+
+    async def turn_off(self, by: str) -> None:
+        """A run that has started continues. Does nothing if it is off."""
+
+        def write(change: Change) -> None:
+            if stored.get(change.db) is not None:
+                stored.remove(change.db)
+                _note_change(change, f"{by} turned scheduled updates off")
+
+        await self.fleet.change(write)
+
+    async def resume(self, by: str) -> None:
+        """Raises `Conflict` if the schedule is not suspended."""
+
+        def write(change: Change) -> None:
+            if stored.get(change.db) is None or not (why := suspension(stored.failures(change.db))):
+                raise Conflict("scheduled updates are not suspended")
+            stored.accept_failures(change.db)
+            _note_change(change, f"{by} resumed scheduled updates, after {why}")
+
+        await self.fleet.change(write)
+
+    async def serve(self) -> None:
+        """Until cancelled."""
+        while True:
+            changed, seconds = self.fleet.change_signal.next(), float("inf")
+            if (upcoming := self.fleet.store.read(self.upcoming)) is not None:
+                schedule, opening = upcoming
+                seconds = min(LOOK_SECONDS, (opening.opens_at - self.clock()).total_seconds())
+                if seconds <= 0:
+                    await self._use(schedule, opening)
+                    continue
+            with trio.move_on_after(seconds):
+                await changed.wait()
+
+    async def _use(self, schedule: Schedule, opening: Opening) -> None:
+        try:
+            if await self._start(schedule, opening):
+                return
+            result, message = RunResult.UP_TO_DATE, "there was nothing to install"
+        except StoreUnavailable:
+            raise
+        except ProvdError as exc:
+            result, message = RunResult.NOT_STARTED, f"the scheduled update did not start: {exc}".rstrip(".")
+
+        def write(change: Change) -> None:
+            if stored.get(change.db) != schedule:
+                return
+            stored.add_run(change.db, opening, Run(at=change.at, result=result, message=message))
+            if result is RunResult.NOT_STARTED:
+                event = Event.CLUSTER_SCHEDULE_NOT_STARTED
+                change.note(NewActivity(event=event, message=message, level=Level.WARNING))
+
+        await self.fleet.change(write)
+
+    async def _start(self, schedule: Schedule, opening: Opening) -> bool:
+        """False: no member needs anything. Raises `ProvdError` with the reason why it cannot start."""
+        request = ClusterUpdateRequest(
+            window=schedule.window,
+            restart_guests=schedule.restart_guests,
+            shut_down_guests=schedule.shut_down_guests,
+            restart_hosts=schedule.restart_hosts,
+        )
+        await self.find_members()
+        if not (members := self.pending.members()):
+            raise Conflict("no member of the cluster is registered as a host")
+        await self.pending.ask_all(members)
+        if not (chosen := [host for host in members if await self._has_work(host, request)]):
+            return False
+
+        def require_free(db: Db) -> None:
+            if why := suspension(stored.failures(db)):
+                raise Conflict(f"{why}. {HOW_TO_RESUME}")
+            renewals.require_none(db)
+
+        def claim(change: Change) -> None:
+            """The checks have taken a while."""
+            require_free(change.db)
+            if stored.get(change.db) != schedule:
+                raise Conflict("the schedule has changed")
+            if self.clock() >= opening.closes_at:
+                raise Conflict("its window closed during the checks")
+            message = f"updating {', '.join(host.hostname for host in chosen)}"
+            stored.add_run(change.db, opening, Run(at=change.at, result=RunResult.RUNNING, message=message))
+
+        self.fleet.store.read(require_free)
+        request = evolve(request, hosts=tuple(host.id for host in chosen))
+        await self.renewer.start(request, STARTED_BY, Kind.UPDATE, Scheduled(opening.closes_at, claim))
+        return True
+
+    async def _has_work(self, host: Host, request: ClusterUpdateRequest) -> bool:
+        """Also if that is unknown. A member that is busy was not asked."""
+        last = self.pending.last(host)
+        found = last.updates if last is not None else None
+        if not is_current(found) or self.fleet.store.read(lambda db: operations.active_on(db, host.id)):
+            return True
+        is_due = isinstance(found, Updates) and bool(found.restart_due)
+        return is_due and (await self.renewer.unattended(host, request)).restart_hosts
+
+
+def _note_change(change: Change, message: str) -> None:
+    change.note(NewActivity(event=Event.CLUSTER_SCHEDULE_CHANGED, message=message))
