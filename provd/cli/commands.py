@@ -25,6 +25,7 @@ from provd.cli.machines import machine
 from provd.cli.members.files import files
 from provd.cli.members.leftovers import leftovers, repair
 from provd.cli.members.replace import replace
+from provd.cli.members.schedule import schedule
 from provd.cli.members.snapshots import snapshots
 from provd.cli.members.updates import maintenance, update_cluster, update_host, updates
 from provd.cli.onboarding.connect import connect, disconnect, import_members
@@ -140,7 +141,7 @@ for command in (
     host.add_command(command)
 for command in (inspect, install):
     host.add_command(command)
-for command in (connect, disconnect, import_members):
+for command in (connect, disconnect, import_members, schedule):
     cluster.add_command(command)
 cluster.add_command(update_cluster)
 cluster.add_command(updates)

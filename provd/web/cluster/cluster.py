@@ -6,6 +6,7 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, abort, g
 
 from provd.cluster.status.monitor import SnapshotView, snapshot_view
+from provd.domain.cluster.schedule import Week, Weekday
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.roles import Role
 from provd.operations.create_cluster import ClusterRequest
@@ -14,6 +15,7 @@ from provd.store.cluster.departures import LockHolder
 from provd.store.database import Db
 from provd.web.cluster.connection import connection_context
 from provd.web.cluster.renewal import renewal_view
+from provd.web.cluster.schedule import schedule_status
 from provd.web.cluster.updates import pending_views
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.checked_hosts import CheckedHosts, checked_hosts
@@ -125,6 +127,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             created=created.name if (created := parts.cluster_access.created) and created.exists else "",
             renewal=renewal_view(parts),
             pending=pending_views(parts),
+            schedule=schedule_status(parts),
+            schedule_weeks=list(Week),
+            schedule_weekdays=list(Weekday),
             renewable=renewable_views(parts),
             checked=(),
             **connection_context(parts),

@@ -1,0 +1,45 @@
+"""The card of scheduled updates."""
+
+import sqlite3
+from contextlib import closing
+
+from playwright.sync_api import expect
+
+from browser.homelab import open_homelab
+from browser.pages import open_page
+
+
+def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
+    with open_homelab(tmp_path / "lab", members=1, trusted=True) as lab:
+        lab.start()
+        machine = lab.world.member_machine(2)
+        lab.do(lab.world.register_member, machine)
+        lab.do(lab.world.power_on_member, machine)
+        lab.call("POST", "/api/cluster")
+        page = visit(lab)
+        open_page(page, "/cluster")
+        card = page.locator("#schedule")
+        card.get_by_role("button", name="Set a schedule").click()
+        page.locator("#schedule-week").select_option("last")
+        page.locator("#schedule-weekday").select_option("friday")
+        page.get_by_label("may be shut down").last.check()
+        page.locator("#schedule-window").fill("22:00-06:00")
+        page.get_by_role("button", name="Save the schedule").click()
+        expect(card).to_contain_text(
+            "The last Friday of each month, 22:00-06:00: members restart if needed, guests"
+        )
+
+        with closing(sqlite3.connect(lab.world.database)) as db, db:
+            db.execute(
+                """INSERT INTO operations
+                       (host_id, hostname, kind, started_by, started_at, outcome, finished_at)
+                   VALUES (1, 'pve2', 'update', 'anna', :at, 'failed', :at)""",
+                {"at": "2026-12-20T02:00:00.000+00:00"},
+            )
+        open_page(page, "/cluster")
+        expect(card).to_contain_text("Suspended: Update 1 of pve2 failed.")
+        card.get_by_role("button", name="Resume the schedule").click()
+        expect(card).to_contain_text("Next run")
+        card.get_by_role("button", name="Turn off").click()
+        expect(card).to_contain_text("Off.")
+        page.close()

@@ -1,0 +1,102 @@
+"""Scheduled updates on the simulated cluster, with the commands."""
+
+import json
+import sqlite3
+from contextlib import closing
+from datetime import datetime, timedelta
+from functools import partial
+
+from deploy.lab.cluster.state import Guest
+from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, TOOLS, offer_updates, running_kernel
+from endtoend.cluster.test_members import cluster_with, never_below_quorum
+from endtoend.cluster.test_renewal import until
+from endtoend.cluster.test_update import calls, places
+from endtoend.command import provd
+from endtoend.forked import start_provd
+from provd.domain.cluster.schedule import Weekday
+from provd.operations import renew_cluster
+from provd.operations.steps import reboot
+
+SCHEDULE = "/api/cluster/update/schedule"
+
+
+async def command(world, *arguments):
+    ended = await provd("cluster", "schedule", *arguments, config=world.lab.configuration)
+    assert ended.status == 0, ended.err
+    return ended.out
+
+
+async def open_window(world, minutes_ago):
+    """As if the schedule had been set earlier, and provd started during a window."""
+    start = datetime.now().astimezone() - timedelta(minutes=minutes_ago)
+    window = f"{start:%H:%M}-{start + timedelta(hours=2):%H:%M}"
+    await command(world, "set", "every", list(Weekday)[start.weekday()], "--between", window)
+    await world.stop()
+    with closing(sqlite3.connect(world.database)) as db, db:
+        db.execute("UPDATE update_schedule SET skipped = ''")
+    await world.start()
+
+
+async def last_run(world, result):
+    def has_it(status):
+        return status["last_run"] is not None and status["last_run"]["result"] == result
+
+    return await world.when(partial(world.call, "GET", SCHEDULE), has_it)
+
+
+def run_on_pve3():
+    """Runs in the process of the daemon, like the next one."""
+    renew_cluster.runs_provd = lambda host: host.hostname == "pve3"
+
+
+def wait_briefly():
+    reboot.BOOT_SECONDS = 1
+
+
+async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, monkeypatch):
+    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=run_on_pve3))
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve2"))
+        boots = [two.boots, three.boots]
+        for machine in (two, three):
+            offer_updates(machine.root, [*TOOLS, *KERNEL])
+        assert await command(world) == "schedule  Off.\n"
+        await world.call("PUT", SCHEDULE, {"weekday": "someday", "window": "02:00-05:00"}, expect=422)
+        await world.call("POST", f"{SCHEDULE}/resume", expect=409)
+
+        await open_window(world, 5)
+        await last_run(world, "running")
+        assert [one["state"] for one in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
+        status = json.loads(await command(world, "show", "-o", "json"))
+        assert status["last_run"]["result"] == "done"
+        assert "pve3 was not restarted" in status["last_run"]["message"]
+        assert datetime.fromisoformat(status["next_run"]["opens_at"]) > datetime.now().astimezone()
+        assert ([two.boots, three.boots], running_kernel(two.root)) == ([boots[0] + 1, boots[1]], NEW_KERNEL)
+        assert calls(three, "--force-confold")
+        assert places(world) == {100: "pve2"}
+        assert never_below_quorum(world)
+
+        await open_window(world, 10)  # Only the restart of pve3 is left, which is not for the schedule.
+        await last_run(world, "up_to_date")
+        assert "Off." in await command(world, "off")
+
+
+async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path, monkeypatch):
+    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=wait_briefly))
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
+        for machine in (two, three):
+            offer_updates(machine.root, KERNEL)
+        script = two.root / "usr/local/bin/reboot"
+        script.write_text(script.read_text().replace("what=reboot", "what=poweroff"))
+        await open_window(world, 5)
+        status = await last_run(world, "failed")
+        assert status["last_run"]["message"].endswith("the update of pve2 failed. Not updated: pve3.")
+        assert (status["next_run"], status["suspended"]["reason"]) == (None, "Update 1 of pve2 failed.")
+        assert (await until(world, "ended_at"))["paused"] is None
+
+        await world.power_on_member(two)
+        await open_window(world, 10)
+        assert "schedule resume" in (await last_run(world, "not_started"))["last_run"]["message"]
+        assert not calls(three, "--force-confold")
+        assert "next run" in await command(world, "resume")
