@@ -25,6 +25,8 @@ class Progress:
     """Why it has not restarted, as a clause. Empty: it has, or still will."""
     starts_guests: bool
     """Its boot has not ended."""
+    started: frozenset[int]
+    """The guests that ran right after it had started them by itself."""
 
 
 @frozen
@@ -36,7 +38,7 @@ class Restart:
     node: str
 
     async def running_guests(self) -> frozenset[int]:
-        return frozenset(map(int, re.findall(r"[0-9]{1,9}", "".join((await self._call("guests"))["guests"]))))
+        return _vmids((await self._call("guests"))["guests"])
 
     async def begin(self, boot_id: str, guests: Collection[int], seconds: float) -> None:
         """No-op after that boot. Each guest may take `seconds`, and is never stopped hard.
@@ -55,6 +57,7 @@ class Restart:
             is_busy=bool(found["busy"]),
             refusal=one_line(": ".join(reversed(found["refusal"]))),
             starts_guests=bool(found["starting"]),
+            started=_vmids(found["started"]),
         )
 
     async def withdraw(self, boot_id: str) -> bool:
@@ -72,3 +75,7 @@ class Restart:
 
 def _listed(guests: Collection[int]) -> str:
     return ",".join(map(str, sorted(guests)))
+
+
+def _vmids(lines: Sequence[str]) -> frozenset[int]:
+    return frozenset(map(int, re.findall(r"[0-9]{1,9}", ",".join(lines))))

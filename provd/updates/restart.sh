@@ -3,17 +3,20 @@
 # those guests. $1 is a command, and $2 the name of the restart.
 
 d="$r/run/provd-restart-$2" kept=/var/lib/provd-start-guests
+seen="$r/run/provd-guests" # The lists of guests right after the member has started them.
 drop_in=/etc/systemd/system/pve-guests.service.d/provd-restart.conf
 this_boot() { cat "$r/proc/sys/kernel/random/boot_id"; }
 
-# The name of a virtual machine can have a space.
-running_guests() {
-    machines="$(qm list)" && containers="$(pct list)" || return
+# From the output of `qm list` and `pct list`. The name of a virtual machine can have a space.
+running_in() {
     {
-        printf '%s\n' "$machines" | awk '$1 ~ /^[0-9]+$/ && $(NF - 3) != "stopped" { print $1 }'
-        printf '%s\n' "$containers" | awk '$1 ~ /^[0-9]+$/ && $2 != "stopped" { print $1 }'
+        printf '%s\n' "$1" | awk '$1 ~ /^[0-9]+$/ && $(NF - 3) != "stopped" { print $1 }'
+        printf '%s\n' "$2" | awk '$1 ~ /^[0-9]+$/ && $2 != "stopped" { print $1 }'
     } | sort -n | paste -s -d , -
 }
+running_guests() { machines="$(qm list)" && containers="$(pct list)" && running_in "$machines" "$containers"; }
+
+is_disarmed() { ha-manager status 2>/dev/null | grep -q '^fencing disarmed'; }
 
 # It keeps the start order and its delays, skips guests that run, and succeeds even if one does not start.
 start_guests() { [ -z "$2" ] || pvesh create "/nodes/$1/startall" --force 1 --vms "$2"; }
@@ -25,6 +28,7 @@ keep_guests() {
     [ -n "$2" ] || grep -qs '^onboot: 1' "$r"/etc/pve/local/*/*.conf || return 0
     mkdir -p "$r${drop_in%/*}" && cat >"$r$kept" <<END &&
 [ -z "$2" ] || pvesh create "/nodes/$1/startall" --force 1 --vms "$2"
+qm list >"$seen.qm"; pct list >"$seen.pct"
 rm -f "$r$drop_in" "$r$kept"
 END
         printf '[Service]\nExecStart=\nExecStart=/bin/sh %s\n' "$kept" >"$r$drop_in" &&
@@ -37,10 +41,13 @@ decide() { ln -s "$1" "$d/decision" 2>/dev/null || [ "$(readlink "$d/decision")"
 # NODE GUESTS SECONDS COMMAND. Prints why it has not restarted the member.
 shut_down() {
     [ ! -L "$d/decision" ] || { echo "it was cancelled" && return; }
+    must_stay=true
+    ! is_disarmed || must_stay=is_disarmed
     keep_guests "$1" "$2" || { echo "the list of its guests could not be saved" && return; }
     [ -z "$2" ] || pvesh create "/nodes/$1/stopall" --force-stop 0 --timeout "$3" --vms "$2" >&2
     left="$(running_guests)" || { echo "its guests could not be listed" && return; }
     [ -z "$left" ] || { echo "these guests did not shut down: $left" && return; }
+    "$must_stay" || { echo "HA has been armed again" && return; }
     decide restart || { echo "it was cancelled" && return; }
     sh -c "$4" 2>&1 || echo "the restart failed"
 }
@@ -51,6 +58,8 @@ job() {
     forget_guests
     printf '%s\n' "$why" >"$d/refusal"
     start_guests "$1" "$2" 9>&-
+    qm list >"$seen.qm"
+    pct list >"$seen.pct"
 }
 
 main() {
@@ -64,6 +73,7 @@ main() {
             if [ "$(this_boot)" = "$1" ] && flock -n 9 && [ ! -e "$d/log" ]; then
                 shift
                 trap '' HUP
+                rm -f "$seen.qm" "$seen.pct"
                 : >"$d/log"
                 (job "$@") >>"$d/log" 2>&1 </dev/null &
             fi
@@ -71,8 +81,11 @@ main() {
         state)
             echo "boot $(this_boot)"
             [ ! -e "$d/log" ] || echo begun
-            [ ! -e "$d/lock" ] || flock -n -s "$d/lock" true || echo busy
+            for lock in "$r"/run/provd-restart-*/lock; do # A cancelled restart may still shut guests down.
+                [ ! -e "$lock" ] || flock -n -s "$lock" true || echo busy
+            done
             [ ! -e "$d/refusal" ] || sed 's/^/refusal /' "$d/refusal"
+            echo "started $(running_in "$(cat "$seen.qm" 2>/dev/null)" "$(cat "$seen.pct" 2>/dev/null)")"
             ! systemctl list-jobs --no-legend | grep -qF pve-guests.service || echo starting
             ;;
         withdraw) [ "$(this_boot)" != "$1" ] || ! { [ -e "$d/refusal" ] || decide stay; } || echo withdrawn ;;

@@ -25,6 +25,10 @@ corosync-cfgtool -s 2>/dev/null |
 # A bridge without a card has no carrier while its guests are away.
 for link in "$r"/sys/class/net/*; do
     case "${link##*/}" in fwbr* | docker* | br-*) continue ;; esac
+    # Proxmox VE makes a bridge like vmbr0v10 for the first guest with that VLAN.
+    case "${link##*/}" in
+        *v[0-9]*) [ -e "$link/device" ] || grep -qrsw "iface ${link##*/}" "$r"/etc/network/interfaces* || continue ;;
+    esac
     if [ -e "$link/bridge" ]; then
         echo "working bridge ${link##*/}"
     elif [ -e "$link/device" ] || [ -e "$link/bonding" ]; then
@@ -32,8 +36,8 @@ for link in "$r"/sys/class/net/*; do
     fi
 done
 
-# The storages have those in /mnt/pve.
-awk '$2 !~ /^\/(proc|sys|dev|run|tmp|var\/tmp|snap|mnt\/pve|var\/lib\/(lxc|docker|containers|kubelet))(\/|$)/ &&
+# The storages have those in /mnt/pve, and a backup has those in /mnt/vzsnap.
+awk '$2 !~ /^\/(proc|sys|dev|run|tmp|var\/tmp|snap|mnt\/(pve|vzsnap[0-9]*)|var\/lib\/(lxc|docker|containers|kubelet))(\/|$)/ &&
     $2 !~ /\/((sub|base)vol-[0-9]|\.zfs\/)/ && $3 !~ /^(tmpfs|overlay|nsfs)$/ { print "working mount " $2 }' \
     "$r/proc/mounts" 2>/dev/null | sort -u
 

@@ -203,8 +203,8 @@ def ignore_command(sid: str) -> str:
     return shell(_IGNORE, sid)
 
 
-def manage_command(sid: str) -> str:
-    return shell('ha-manager set "$1" --state started', sid)
+def manage_command(sid: str, *, started: bool) -> str:
+    return shell('ha-manager set "$1" --state "$2"', sid, "started" if started else "stopped")
 
 
 def delnode_command(node: str) -> str:

@@ -55,11 +55,14 @@ async def _disarm(context: Context) -> str:
 async def _arm(context: Context) -> str:
     if not context.owes(ARM_HA.name):
         return "provd has not disarmed it"
+    # Another member may count on it for its own restart.
+    await context.services.membership_lock.acquire(context.operation)
     try:
         await context.services.admin.run(ARM)
         problem = "" if await _until(context, disarmed=False) else "it does not react"
     except ClusterFailed as exc:
         problem = str(exc)
+    await context.services.membership_lock.release(context.operation)
     if problem:
         raise context.incomplete(Event.HA_DISARMED, f"HA is still disarmed ({problem}): run `{ARM}`")
     await context.report(Event.HA_ARMED, "HA is armed again")

@@ -117,7 +117,7 @@ async def _undo_restart(context: Context) -> None:
 
 def _restart_on_cancel(context: Context) -> Iterator[str]:
     if context.owes(shutdown.START_AGAIN.name):
-        yield f"{context.node} starts the guests that were shut down, at once or after its restart."
+        yield f"{context.node} goes on to shut its guests down, and then starts them again."
 
 
 async def _wait_for_boot(context: Context) -> None:
@@ -126,7 +126,8 @@ async def _wait_for_boot(context: Context) -> None:
         raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted")
     pauses, seen, silent_since = Pauses(POLL_SECONDS), "it does not answer", trio.current_time()
     await context.report(Event.OPERATION_WAITS, f"waiting until {node} has restarted")
-    with trio.move_on_after(BOOT_SECONDS) as patience:
+    seconds = BOOT_SECONDS + SHUTDOWN_SECONDS * len(shutdown.owed_starts(context))
+    with trio.move_on_after(seconds) as patience:
         while True:
             try:
                 progress = await shutdown.restart_of(context).progress()
@@ -143,12 +144,11 @@ async def _wait_for_boot(context: Context) -> None:
                 if (progress.refusal or not progress.has_begun) and await _withdraw(context, before):
                     why = progress.refusal or "it did not get the request"
                     raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted, because {why}")
-                seen, silent_since = "it has not shut down", trio.current_time()
-                if progress.is_busy:  # Each guest has its own time limit.
-                    patience.deadline = trio.current_time() + BOOT_SECONDS
+                seen = "it still shuts its guests down" if progress.is_busy else "it has not shut down"
+                silent_since = trio.current_time()
             await pauses.wait()
     raise DeadlinePassed(
-        f"{node} did not come back within {duration(BOOT_SECONDS)}.",
+        f"{node} did not come back within {duration(seconds)}.",
         evidence=[f"seen last: {seen}"],
         advice=list(_console_advice(context)),
     )

@@ -9,12 +9,13 @@ from provd.absence.quorum import NO_QUORUM
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Check
 from provd.domain.cluster.updates import Updates
-from provd.domain.operations import Guests
+from provd.domain.operations import Guests, Outcome
 from provd.operations.steps import absence, ceph, fencing, guests, packages, reboot, replication, shutdown
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
 from provd.operations.steps.verify import VERIFY_MEMBER
 from provd.preflight.running_member import GuestChoice
+from provd.store import steps
 from provd.store.cluster import maintenance, updates
 
 
@@ -30,10 +31,10 @@ async def _checks(context: Context, found: Updates) -> Sequence[Check]:
 
 def _emptying(context: Context) -> list[Step]:
     """With the steps that undo it."""
-    steps = [shutdown.LEAVE_HA, shutdown.RETURN_TO_HA] if reboot.progress_of(context).shut_down_guests else []
+    found = [shutdown.LEAVE_HA, shutdown.RETURN_TO_HA] if reboot.progress_of(context).shut_down_guests else []
     if context.departure is not None and context.departure.drain:
-        steps += [START_MAINTENANCE, guests.MOVE_GUESTS, guests.END_MAINTENANCE, guests.RETURN_GUESTS]
-    return steps
+        found += [START_MAINTENANCE, guests.MOVE_GUESTS, guests.END_MAINTENANCE, guests.RETURN_GUESTS]
+    return found
 
 
 async def _expect(context: Context) -> str:
@@ -74,18 +75,18 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
 
 
 def _steps(context: Context, found: Updates, checked: set[str]) -> list[Step]:
-    steps = [*_emptying(context), reboot.RESTART_MEMBER, reboot.WAIT_FOR_BOOT, reboot.CHECK_KERNEL]
-    if shutdown.LEAVE_HA in steps:
-        steps.append(shutdown.START_AGAIN)
-    if START_MAINTENANCE in steps and "replication" in checked:
-        steps += [replication.SUSPEND_REPLICATION, replication.RESUME_REPLICATION]
+    needed = [*_emptying(context), reboot.RESTART_MEMBER, reboot.WAIT_FOR_BOOT, reboot.CHECK_KERNEL]
+    if shutdown.LEAVE_HA in needed:
+        needed.append(shutdown.START_AGAIN)
+    if START_MAINTENANCE in needed and "replication" in checked:
+        needed += [replication.SUSPEND_REPLICATION, replication.RESUME_REPLICATION]
     if NO_QUORUM in checked:
-        steps += [fencing.DISARM_HA, fencing.ARM_HA]
+        needed += [fencing.DISARM_HA, fencing.ARM_HA]
     if found.ceph:
-        steps.append(absence.HOLD_CEPH)
+        needed.append(absence.HOLD_CEPH)
         if not context.fleet.store.read(lambda db: maintenance.is_on(db, context.host_id)):
-            steps += [ceph.END_NOOUT, ceph.WAIT_FOR_CEPH]
-    return steps
+            needed += [ceph.END_NOOUT, ceph.WAIT_FOR_CEPH]
+    return needed
 
 
 def _is_unverified(context: Context) -> bool:
@@ -99,7 +100,11 @@ def _is_unverified(context: Context) -> bool:
 async def _undo_maintenance(context: Context) -> str | None:
     """HA must not move services to a member that may be broken."""
     undo = guests.START_MAINTENANCE.undo
-    return None if undo is None or _is_unverified(context) else await undo.do(context)
+    rows = context.fleet.store.read(lambda db: steps.of(db, context.operation.id))
+    was_refused = any(
+        row.name == guests.END_MAINTENANCE.name and row.outcome is Outcome.FAILED for row in rows
+    )
+    return None if undo is None or was_refused or _is_unverified(context) else await undo.do(context)
 
 
 def _maintenance_on_cancel(context: Context) -> Iterator[str]:

@@ -33,13 +33,28 @@ def _owed(context: Context, step: Step) -> Sequence[str]:
     return context.fleet.store.read(lambda db: leftovers.owed_guests(db, context.host_id, step.name))
 
 
+def owed_starts(context: Context) -> frozenset[int]:
+    return frozenset(map(int, _owed(context, START_AGAIN)))
+
+
+async def _owe_only(context: Context, vmids: frozenset[int]) -> None:
+    def write(change: Change) -> None:
+        leftovers.resolve(change.db, context.host_id, START_AGAIN.name)
+        leftovers.owe_guests(change.db, context.host_id, START_AGAIN.name, map(str, sorted(vmids)))
+
+    await context.fleet.change(write)
+
+
+async def _left_off(context: Context) -> frozenset[int]:
+    """By an earlier operation. A guest that has run since is the owner's business again."""
+    owed = owed_starts(context)
+    return owed and owed - (await restart_of(context).progress()).started
+
+
 async def owe_start(context: Context, vmids: frozenset[int]) -> frozenset[int]:
     """Returns them with those that an earlier attempt has left off."""
-    if vmids:
-        await context.fleet.change(
-            lambda change: leftovers.owe_guests(change.db, context.host_id, START_AGAIN.name, map(str, vmids))
-        )
-    return frozenset(map(int, _owed(context, START_AGAIN)))
+    await _owe_only(context, owed := vmids | await _left_off(context))
+    return owed
 
 
 async def _leave_ha(context: Context) -> str:
@@ -54,16 +69,25 @@ async def _leave_ha(context: Context) -> str:
     return ", ".join(owed) or "HA manages none of them"
 
 
+async def _running(context: Context) -> frozenset[int]:
+    """The list of the cluster is some seconds old, so the member speaks for its own guests."""
+    listed = await context.services.admin.guests(None, avoid=context.witness)
+    elsewhere = {one.vmid for one in listed if one.node != context.node and one.status != "stopped"}
+    return await restart_of(context).running_guests() | elsewhere
+
+
 async def _return_to_ha(context: Context) -> str:
     if not (sids := _owed(context, RETURN_TO_HA)):
         return "there are none"
     try:
         if context.owes(guests.END_MAINTENANCE.name) or not await guests.has_left_maintenance(context):
             raise ClusterFailed(f"{context.node} is still in HA maintenance")
-        services = await context.services.admin.services_on(context.node, None, avoid=context.witness)
-        for one in services:  # The owner may have changed or removed one.
+        if (await restart_of(context).progress()).is_busy:  # HA would stop them hard.
+            raise ClusterFailed(f"{context.node} still shuts its guests down, or starts them")
+        wanted = await _running(context) | await _left_off(context)
+        for one in await context.services.admin.services(None):  # The owner may have changed or removed one.
             if one.sid in sids and one.state in ("ignored", "ignore"):
-                await context.services.admin.run(manage_command(one.sid))
+                await context.services.admin.run(manage_command(one.sid, started=one.vmid in wanted))
     except ClusterFailed as exc:
         raise context.incomplete(Event.UPDATE_NOTE, f"HA still ignores {', '.join(sids)}: {exc}") from exc
     return ", ".join(sids)
@@ -82,7 +106,7 @@ def _leave_on_cancel(context: Context) -> Iterator[str]:
 
 
 async def _start_again(context: Context) -> str:
-    if not (wanted := frozenset(map(int, _owed(context, START_AGAIN)))):
+    if not (wanted := owed_starts(context)):
         return "none was shut down"
     problems = [f"its guests did not start within {duration(autostart.START_SECONDS)}"]
     with trio.move_on_after(autostart.START_SECONDS):
@@ -93,7 +117,7 @@ async def _start_again(context: Context) -> str:
     if problems:
         raise context.incomplete(Event.GUEST_NOT_STARTED, "; ".join(problems))
     names = ", ".join(map(str, sorted(wanted)))
-    await context.report(Event.GUEST_STARTED, f"the guests that were shut down run again: {names}")
+    await context.report(Event.GUEST_STARTED, f"the guests that were shut down have started again: {names}")
     return names
 
 
@@ -107,6 +131,8 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
             )
         has_waited = True
         await pauses.wait()
+    if not context.has_done("restart_member"):
+        wanted = await _left_off(context)
     listed = await context.services.admin.guests(None, avoid=context.witness)
     here = wanted & {one.vmid for one in listed if one.node == context.node}
     said: Mapping[int, str] = {}
@@ -114,15 +140,8 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
         patient = evolve(restart, run=partial(context.ask, seconds=autostart.START_SECONDS))
         said = await patient.start_guests(off)
         off -= await restart.running_guests()
-    failed = sorted(off)
-
-    # A repair must not start a guest that has run since, and that the owner has shut down.
-    def keep_failed(change: Change) -> None:
-        leftovers.resolve(change.db, context.host_id, START_AGAIN.name)
-        leftovers.owe_guests(change.db, context.host_id, START_AGAIN.name, map(str, failed))
-
-    await context.fleet.change(keep_failed)
-    return [f"guest {vmid} did not start: {said.get(vmid, 'see its task log')}" for vmid in failed]
+    await _owe_only(context, off)
+    return [f"guest {vmid} did not start: {said.get(vmid, 'see its task log')}" for vmid in sorted(off)]
 
 
 LEAVE_HA = Step(

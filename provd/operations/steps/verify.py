@@ -10,7 +10,9 @@ from provd.domain.activity import Event
 from provd.domain.cluster.updates import Running
 from provd.domain.errors import ClusterFailed, DeadlinePassed
 from provd.domain.text.wording import duration, listed
+from provd.operations.steps.autostart import START_SECONDS
 from provd.operations.steps.context import Context
+from provd.operations.steps.shutdown import restart_of
 from provd.operations.steps.step import Step
 from provd.store.cluster import updates
 from provd.system.polling import Pauses
@@ -19,6 +21,8 @@ from provd.updates.running import parse_running, running_command
 POLL_SECONDS = 3.0
 SETTLE_SECONDS = 300.0
 """How long the services and storages of a member may need after it answers."""
+STARTS_GUESTS = "it still starts its guests"
+"""pvescheduler waits for that, and so does a storage that one of them serves."""
 
 
 async def _read(context: Context) -> Running:
@@ -57,6 +61,8 @@ async def _problem(context: Context, before: Running | None, change: str) -> str
     if before.guests:
         running = evolve(running, guests=tuple(await _running_guests(context)))
     lost = before.lost_in(running)
+    if lost and (await restart_of(context).progress()).starts_guests:
+        return STARTS_GUESTS
     return f"this worked before {change}: {listed(lost, 20)}" if lost else ""
 
 
@@ -67,12 +73,15 @@ async def _verify(context: Context) -> None:
     if before is None:
         before, change = progress.before_apt, "the update"
     pauses, problem, reported = Pauses(POLL_SECONDS), "it does not answer", set[str]()
-    with trio.move_on_after(SETTLE_SECONDS):
+    latest = trio.current_time() + START_SECONDS
+    with trio.move_on_after(SETTLE_SECONDS) as patience:
         while problem:
             try:
                 problem = await _problem(context, before, change)
             except ClusterFailed as exc:
                 problem = str(exc)
+            if problem == STARTS_GUESTS:
+                patience.deadline = min(trio.current_time(), latest) + SETTLE_SECONDS
             if problem:
                 if problem not in reported:
                     await context.report(Event.OPERATION_WAITS, f"waiting for {node}, because {problem}")

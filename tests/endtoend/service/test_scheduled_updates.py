@@ -6,11 +6,12 @@ from contextlib import closing
 from datetime import datetime, timedelta
 from functools import partial
 
+from endtoend.cluster.test_update import calls, places
+
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, TOOLS, offer_updates, running_kernel
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import until
-from endtoend.cluster.test_update import calls, places
 from endtoend.command import provd
 from endtoend.forked import start_provd
 from provd.domain.cluster.schedule import Weekday

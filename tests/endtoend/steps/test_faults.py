@@ -102,7 +102,10 @@ async def check_result(scenario, step, fault):
     committed = any(KINDS[operation["kind"]].steps[row["name"]].commits for row in started[:-1])
     assert operation["outcome"] == ("done" if committed else outcome)
     left = await scenario.leftovers()
-    assert step in left if committed else set(left.values()) <= set(operation["evidence"])
+    unsaid = [
+        one for one in left.values() if one not in operation["evidence"] and operation["cause"] not in one
+    ]
+    assert step in left if committed else not unsaid
 
 
 async def check_promises(scenario):

@@ -1,0 +1,86 @@
+"""What provd records before an update, and the job on a member that restarts it."""
+
+import pytest
+import trio
+
+from fake_root import FakeRoot
+from provd.updates.restart import Restart
+from provd.updates.running import parse_running, running_command
+from timeouts import TIMEOUT
+
+SYSTEMCTL = """\
+case "$1" in
+    is-active) shift; for unit; do echo active; done;;
+    list-unit-files) echo "nut.service enabled enabled";;
+    list-units) cat "$PROVD_ROOT/units";;
+esac
+"""
+
+
+@pytest.fixture
+def node(tmp_path):
+    root = FakeRoot(tmp_path)
+    root.put("proc/sys/kernel/random/boot_id", "first\n")
+    root.put("units", "")
+    root.program("systemctl", SYSTEMCTL)
+    for name in ("pvesm", "corosync-cfgtool", "corosync-quorumtool", "qm", "pct", "pvesh", "reboot"):
+        root.program(name)
+    return root
+
+
+async def read(node):
+    return parse_running(await node.run(running_command()))
+
+
+async def test_what_guests_and_backups_bring_is_not_recorded(node):
+    node.put("etc/network/interfaces", "iface vmbr0 inet static\niface vmbr0v5 inet static\n")
+    for name in ("vmbr0", "vmbr0v5", "vmbr0v50", "fwbr100i0"):
+        node.put(f"sys/class/net/{name}/bridge/stp_state", "0")
+    for name, state in (("eno1", "up"), ("enp1s0v0", "up"), ("eno2", "down")):
+        node.put(f"sys/class/net/{name}/device/vendor", "")
+        node.put(f"sys/class/net/{name}/operstate", f"{state}\n")
+    mounted = ("/tank", "/mnt/vzsnap0", "/tank/subvol-100-disk-0", "/mnt/pve/nas")
+    node.put("proc/mounts", "".join(f"x {path} zfs rw 0 0\n" for path in mounted))
+    assert set((await read(node)).working) == {
+        "bridge vmbr0",
+        "bridge vmbr0v5",
+        "link eno1",
+        "link enp1s0v0",
+        "mount /tank",
+    }
+
+
+@pytest.mark.parametrize(
+    ("later", "lost"),
+    [
+        ("nut.service loaded active running", []),
+        ("nut.service loaded inactive dead", ["nut.service"]),
+        ("nut.service loaded active running\nfwupd.service loaded inactive dead", []),
+        ("nut.service loaded active running\nfwupd.service loaded failed failed", ["fwupd.service"]),
+    ],
+)
+async def test_a_service_is_lost_if_it_fails_or_should_run(node, later, lost):
+    node.put("units", "nut.service loaded active running\nfwupd.service loaded active running\n")
+    before = await read(node)
+    node.put("units", f"{later}\n")
+    assert before.lost_in(await read(node)) == lost
+
+
+async def test_storages_that_cannot_be_listed_are_not_taken_for_none(node):
+    node.program("pvesm", "exit 1")
+    assert (await read(node)).unread == ("its storages",)
+
+
+async def test_a_member_stays_on_if_ha_is_armed_while_its_guests_shut_down(node):
+    node.program("ha-manager", 'grep -q stopall "$PROVD_ROOT/run/calls" || echo "fencing disarmed, freeze"')
+    restart = Restart(node.run, "1", "pve2")
+    await restart.begin("first", [100], 300)
+    with trio.fail_after(TIMEOUT):
+        while (progress := await restart.progress()).is_busy:
+            await trio.sleep(0.05)
+    assert progress.refusal == "HA has been armed again"
+    assert [call.split()[2] for call in node.calls() if call.startswith("pvesh")] == [
+        "/nodes/pve2/stopall",
+        "/nodes/pve2/startall",
+    ]
+    assert not [call for call in node.calls() if "reboot" in call]
