@@ -115,9 +115,9 @@ def _space(name: str, found: Updates) -> Check:
                 f"{size(needed[place.filesystem])}.",
                 advice="Make room, for example with `apt-get clean` and `apt-get autoremove`.",
             )
-    # proxmox-boot-tool copies a new kernel before it removes an old one. These partitions are small, so the
-    # estimate is the running kernel and a quarter.
-    copies = kernels * (found.kernel_bytes * 5 // 4 or KERNEL_BYTES)
+    # proxmox-boot-tool copies each new kernel before it removes an old one. These partitions are small, so
+    # the estimate is the running kernel and a quarter.
+    copies = bool(kernels) * (found.kernel_bytes * 5 // 4 or KERNEL_BYTES)
     if full := next((one for one in found.boot_partitions if one.free < copies), None):
         return impossible(
             "disk space",

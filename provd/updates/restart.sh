@@ -47,6 +47,8 @@ shut_down() {
     [ -z "$2" ] || pvesh create "/nodes/$1/stopall" --force-stop 0 --timeout "$3" --vms "$2" >&2
     left="$(running_guests)" || { echo "its guests could not be listed" && return; }
     [ -z "$left" ] || { echo "these guests did not shut down: $left" && return; }
+    trial="$r/var/lib/provd-boot-trial/script"
+    [ -z "$2" ] || [ ! -e "$trial" ] || sh "$trial" look_again >&2
     "$must_stay" || { echo "HA has been armed again" && return; }
     decide restart || { echo "it was cancelled" && return; }
     sh -c "$4" 2>&1 || echo "the restart failed"

@@ -22,8 +22,19 @@ def node(tmp_path):
     root = FakeRoot(tmp_path)
     root.put("proc/sys/kernel/random/boot_id", "first\n")
     root.put("units", "")
+    (tmp_path / "var/lib").mkdir(parents=True)
     root.program("systemctl", SYSTEMCTL)
-    for name in ("pvesm", "corosync-cfgtool", "corosync-quorumtool", "qm", "pct", "pvesh", "reboot"):
+    for name in (
+        "apt-get",
+        "dpkg",
+        "pvesm",
+        "corosync-cfgtool",
+        "corosync-quorumtool",
+        "qm",
+        "pct",
+        "pvesh",
+        "reboot",
+    ):
         root.program(name)
     return root
 

@@ -73,8 +73,8 @@ _RESTARTING = (
         "return",
         "Return to service",
         [
-            verify.VERIFY_MEMBER,
             *_if_restarted(reboot.CHECK_KERNEL),
+            verify.VERIFY_MEMBER,
             _always_if_owed(shutdown.START_AGAIN),
             _always_if_owed(fencing.ARM_HA),
             _if_owed(ceph.END_NOOUT),

@@ -88,8 +88,8 @@ async def _withdraw(context: Context, before: Running) -> bool:
     """False: it restarts, or has. Raises `ClusterFailed`."""
     if not await shutdown.restart_of(context).withdraw(before.boot_id):
         return False
-    await context.fleet.change(lambda change: updates.withdraw_restart(change.db, context.operation.id))
     await trial.end(partial(context.ask, seconds=SLOW_SECONDS))
+    await context.fleet.change(lambda change: updates.withdraw_restart(change.db, context.operation.id))
     return True
 
 
@@ -182,7 +182,7 @@ def _console_advice(context: Context) -> Iterator[str]:
     if not progress.old_kernel:
         yield "Look at its console."
     elif progress.reset_helps:
-        yield f"Look at its console, and reset it: it then starts kernel {progress.old_kernel}."
+        yield f"Reset it at its console: unless it has had a network, it starts kernel {progress.old_kernel}."
     else:
         yield f"Reset it at its console, and choose kernel {progress.old_kernel} in the boot menu."
     if context.plans("disarm_ha"):

@@ -22,6 +22,8 @@ def check_next_boot(name: str, found: NextBoot) -> list[Check]:
         message = f"provd could not read {listed(found.unread)} on {name}."
         checks.append(unknown("next boot", message, advice="Check that it can boot, and restart it by hand."))
     evidence = "it is a container" if found.is_container else f"kernel {found.kernel}"
+    if not found.has_menu:
+        evidence += ", by its pins and /boot: provd does not know its boot loader"
     return checks or [ok("next boot", f"{name} has what its next boot needs.", evidence)]
 
 
@@ -154,7 +156,20 @@ def _passphrases(name: str, found: NextBoot) -> Iterator[Check]:
 
 
 def _waiting_changes(name: str, found: NextBoot) -> Iterator[Check]:
-    if found.has_new_interfaces:
+    if found.pending_sdn:
+        yield blocked(
+            "SDN changes",
+            f"A restart of {name} would apply the pending changes of the SDN {listed(found.pending_sdn)}.",
+            advice="In Proxmox VE, select Datacenter → SDN, and apply or undo them.",
+        )
+    if found.renamed_cards:
+        yield blocked(
+            "network changes",
+            f"A restart of {name} would rename its network cards: {listed(found.renamed_cards)}.",
+            advice="Restart it yourself while you can reach its console. Do not apply or revert its pending "
+            "network changes before.",
+        )
+    elif found.has_new_interfaces:
         yield blocked(
             "network changes",
             f"A restart of {name} would apply the untested changes in /etc/network/interfaces.new.",

@@ -63,6 +63,8 @@ class NextBoot:
     configured: str = ""
     """The one that the pins and /boot call for, if the boot loader has not been told."""
     is_container: bool = False
+    has_menu: bool = True
+    """False: it has neither GRUB nor systemd-boot, so `kernel` follows from its pins and /boot."""
     starts_no_kernel: bool = False
     """The default entry is something else, such as a memory test."""
     ignores_pins: bool = False
@@ -87,6 +89,10 @@ class NextBoot:
     """Those that are open now, and stay locked after a boot."""
     absent_mounts: tuple[str, ...] = ()
     has_new_interfaces: bool = False
+    renamed_cards: tuple[str, ...] = ()
+    """Like `eno1 to nic0`."""
+    pending_sdn: tuple[str, ...] = ()
+    """Like `zones`."""
     network_changes: tuple[str, ...] = ()
     """How /etc/network/interfaces differs from what runs for the management address."""
     unread: tuple[str, ...] = ()
@@ -112,6 +118,7 @@ def parse_next_boot(done: Completed) -> NextBoot:
         kernel=kernel.removeprefix("-"),
         configured="" if is_told else configured[0],
         is_container=bool(found["container"]),
+        has_menu=not found["no_menu"],
         starts_no_kernel=kernel == "-",
         ignores_pins=why == "efi",
         running_is_removed=bool(found["running_removed"]),
@@ -126,6 +133,8 @@ def parse_next_boot(done: Completed) -> NextBoot:
         locked_later=tuple(name for when, name in _rows(found["locked"], 2) if when != "boot"),
         absent_mounts=tuple(f"{target} ({source})" for source, target in _rows(found["absent"], 2)),
         has_new_interfaces=bool(found["interfaces_new"]),
+        renamed_cards=_texts(found["renamed"]),
+        pending_sdn=_texts(found["sdn"]),
         network_changes=_texts([*differences(found)]),
         unread=_texts(found["unread"]),
     )

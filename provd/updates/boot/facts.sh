@@ -196,7 +196,38 @@ network() {
     for port in "$r"/sys/class/net/*/brif/*; do
         bridge="${port%/brif/*}" port="${port##*/}"
         case "$port" in \* | tap* | veth* | fwpr* | fwln*) continue ;; esac
-        echo "port ${bridge##*/} $port $(ip link show dev "$port" 2>/dev/null | awk '$1 == "altname" { printf "%s ", $2 }')"
+        echo "port ${bridge##*/} $(names_of "$port")"
+    done
+    for list in "$r"/sys/class/net/*/bonding/slaves; do
+        bond="${list%/bonding/*}"
+        active_lines "$list" | tr ' ' '\n' | while read -r port; do echo "slave ${bond##*/} $(names_of "$port")"; done
+    done
+}
+
+names_of() { echo "$1 $(ip link show dev "$1" 2>/dev/null | awk '$1 == "altname" { printf "%s ", $2 }')"; }
+
+# The files of `pve-network-interface-pinning` rename cards at the next boot. Older files have had their effect.
+renamed_cards() {
+    booted="$(awk '$1 == "btime" { print $2 }' "$r/proc/stat" 2>/dev/null)"
+    find "$r/etc/systemd/network" "$r/usr/local/lib/systemd/network" -name '*.link' -newermt "@${booted:-0}" 2>/dev/null |
+        while read -r file; do
+            name="$(sed -n 's/^Name=//p' "$file")" mac="$(sed -n 's/^\(Permanent\)\{0,1\}MACAddress=//p' "$file" | head -n 1)"
+            [ -n "${name:+$mac}" ] || continue
+            for card in "$r"/sys/class/net/*/device; do
+                card="${card%/device}"
+                [ "${card##*/}" != "$name" ] || continue
+                ! cat "$card/bonding_slave/perm_hwaddr" "$card/address" 2>/dev/null | head -n 1 | grep -qixF "$mac" ||
+                    echo "renamed ${card##*/} to $name"
+            done
+        done
+}
+
+# From Proxmox VE 9 on, a boot applies them in the whole cluster.
+pending_sdn() {
+    [ -e "$r/usr/lib/systemd/system/pve-sdn-commit.service" ] && [ -n "$(ls -A "$r/etc/pve/sdn" 2>/dev/null)" ] || return 0
+    for part in zones vnets controllers; do
+        listed="$(timeout 30 pvesh get "/cluster/sdn/$part" --pending 1 --output-format json)" || echo "unread the SDN $part"
+        case "$listed" in *'"state":'*) echo "sdn $part" ;; esac
     done
 }
 
@@ -231,7 +262,12 @@ echo "running $running"
 if [ -e "$r/run/systemd/container" ]; then
     echo container
 else
-    choice="$(boot_choice)"
+    if ! choice="$(menu_choice | grep .)"; then
+        choice="$(configured_choice)"
+        echo no_menu
+        [ ! -e "$r/boot/grub/grub.cfg" ] && [ ! -e "$r/boot/grub/grubenv" ] || boot_partitions >/dev/null ||
+            echo "unread the boot menu"
+    fi
     kernel="${choice%% *}"
     printf 'choice %s\nconfigured %s\n' "$choice" "$(configured_choice)"
     case "$kernel" in '') echo "unread the kernel of the next boot" ;; -) ;; *) next_system ;; esac
@@ -240,4 +276,6 @@ else
     absent_mounts
 fi
 network
+renamed_cards
+pending_sdn
 echo end

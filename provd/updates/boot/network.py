@@ -36,7 +36,7 @@ class _Interfaces:
 def differences(found: Mapping[str, Sequence[str]]) -> Iterator[str]:
     """Each one completes the sentence `The file ...`. `found` has the facts of facts.sh."""
     file = _parse(found["interfaces"])
-    for address, device in _management(found).items():
+    for address, device in _management(found, file).items():
         holders = file.holders(address)
         if not holders and "dhcp" not in file.settings[device]["iface"]:
             yield f"does not have the address {address} of {device}"
@@ -44,19 +44,22 @@ def differences(found: Mapping[str, Sequence[str]]) -> Iterator[str]:
             yield f"has no line `auto {holders[0]}`"
         elif holders:
             yield from _other_ports(file, holders, device, found["port"])
+            yield from _other_slaves(file, holders, found["slave"])
             yield from _other_gateway(file, holders, device, found["gateway"])
 
 
-def _management(found: Mapping[str, Sequence[str]]) -> dict[str, str]:
+def _management(found: Mapping[str, Sequence[str]], file: _Interfaces) -> dict[str, str]:
     """The running addresses of its host name, or else the one that provd has reached, with devices."""
     rows = (line.partition(" ") for line in found["address"])
-    running = {_plain(address): device for address, _, device in rows if device != "lo"}
-    own = {address: running[address] for address in map(_plain, found["own"]) if address in running}
     # A VPN or a loopback address does not come from the file.
-    reached = (one for one in map(_plain, found["reached"]) if not one.startswith("127."))
-    return own or {
-        one: running[one] for one in reached if running.get(one, "").startswith(("vmbr", "bond", "e"))
+    running = {
+        _plain(address): device
+        for address, _, device in rows
+        if device != "lo" and (device in file.settings or device.startswith(("vmbr", "bond", "e")))
     }
+    own = {address: running[address] for address in map(_plain, found["own"]) if address in running}
+    reached = (one for one in map(_plain, found["reached"]) if not one.startswith("127."))
+    return own or {one: running[one] for one in reached if one in running}
 
 
 def _other_ports(
@@ -67,6 +70,14 @@ def _other_ports(
     wanted = file.below(*holders)
     if running and not wanted & _PATTERNS and not any(wanted & {*names} for names in running):
         yield f"does not connect {holders[0]} to {running[0][0]}"
+
+
+def _other_slaves(file: _Interfaces, holders: Sequence[str], slaves: Sequence[str]) -> Iterator[str]:
+    for bond in sorted(file.below(*holders)):
+        wanted = set(file.settings[bond]["bond-slaves"]) - {"none"}
+        running = [name for words in map(str.split, slaves) if words[0] == bond for name in words[1:]]
+        if running and wanted and not wanted & {*running, *_PATTERNS}:
+            yield f"does not connect {bond} to {running[0]}"
 
 
 def _other_gateway(

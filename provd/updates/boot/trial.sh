@@ -1,5 +1,6 @@
 # shellcheck shell=sh disable=SC2154
-# Tries a new kernel once. provd runs `arm`, `report` and `end`, and a unit runs `watch`. It needs loader.sh.
+# Tries a new kernel once. provd runs `arm`, `report` and `end`, the restart runs `look_again`, and a unit runs
+# `watch`. It needs loader.sh.
 #
 # The old kernel is pinned during the whole trial, so each boot but one starts it. The state is on the disk before
 # the change that it announces, so the next boot can complete what a power cut has interrupted:
@@ -263,6 +264,15 @@ arm() {
     finish
 }
 
+# After the guests have shut down. A router with its own cards is among them, and no configuration tells that.
+look_again() {
+    [ "$(get state)" = armed ] || return 0
+    for address in $(get witnesses); do ! has ip || ip neighbour flush to "${address%\%*}"; done
+    # shellcheck disable=SC2046 # Each word is an address.
+    put witnesses "$(witnesses $(get witnesses))"
+    put cards "$(linked_cards)"
+}
+
 # It restarts the node at most once: `journal` is on the disk before.
 fall_back() {
     [ ! -e "$d/journal" ] || fail "The boot loader has started $(get new) again. The node is not restarted twice."
@@ -313,6 +323,7 @@ main() {
         arm) shift && arm "$@" && report ;;
         report) report ;;
         end) finish && report ;;
+        look_again) look_again ;;
         watch) watch ;;
     esac
 }

@@ -141,6 +141,8 @@ async def test_a_setting_must_not_take_the_driver_of_a_connected_card(node, text
     ("files", "expected"),
     [
         ({f"boot/initrd.img-{NEW}": ""}, {"kernel files": "blocked"}),
+        ({"boot/grub/grub.cfg": ""}, {"next boot": "unknown"}),
+        ({"boot/grub/grubenv": ""}, {"next boot": "unknown"}),
         ({"etc/kernel/proxmox-boot-pin": "6.8.12-9-pve"}, {"kernel files": "blocked"}),
         ({f"{MODULES}/modules.builtin": ""}, {"modules": "blocked"}),
         ({"etc/crypttab": "cryptroot UUID=1 none luks,initramfs"}, {"passphrase": "blocked"}),
@@ -203,6 +205,7 @@ async def test_a_pin_that_has_not_reached_the_boot_partitions_is_a_warning(node)
         ("static\n    address 192.0.2.3/24", "dhcp", ""),
         ("eno1", "enp0s31f6", ""),
         ("eno1", "bond0\niface bond0\nbond-slaves eno1 eno2", ""),
+        ("eno1", "eno1 bond0\niface bond0\nbond-slaves eno8 eno9", "does not connect bond0 to eno1"),
         ("192.0.2.3", "192.0.2.4", "does not have the address 192.0.2.3"),
         ("auto vmbr0", "", "auto vmbr0"),
         ("eno1", "eno2", "does not connect vmbr0 to eno1"),
@@ -211,14 +214,16 @@ async def test_a_pin_that_has_not_reached_the_boot_partitions_is_a_warning(node)
 )
 async def test_the_file_must_bring_the_management_address_back(node, old, new, says):
     node.put("etc/hostname", "pve1\n")
-    node.put("etc/hosts", "192.0.2.3 pve1.lab pve1\n")
+    node.put("etc/hosts", "192.0.2.3 pve1.lab pve1\n100.64.0.3 pve1.ts.net\n")
+    node.put("sys/class/net/bond0/bonding/slaves", "eno1 eno2\n")
     node.put("etc/network/interfaces", "source interfaces.d/*\n")
     node.put("etc/network/interfaces.d/main", INTERFACES.replace(old, new))
     for port in ("eno1", "tap100i0"):
         node.put(f"sys/class/net/vmbr0/brif/{port}", "")
     node.program(
         "ip",
-        'case "$*" in *address) echo "3: vmbr0 inet 192.0.2.3/24 scope global";;'
+        'case "$*" in *address) echo "3: vmbr0 inet 192.0.2.3/24 scope global"; '
+        'echo "4: tailscale0 inet 100.64.0.3/32 scope global";;'
         "link*) echo altname enp0s31f6;; *) echo default via 192.0.2.1 dev vmbr0;; esac",
     )
     assert await results(node, says) == ({"management address": "blocked"} if says else FINE)
@@ -230,6 +235,33 @@ async def test_pending_network_changes_block_unless_they_change_nothing(node):
     assert await results(node) == FINE
     node.put("etc/network/interfaces.new", INTERFACES.replace("eno1", "eno2"))
     assert await results(node) == {"network changes": "blocked"}
+
+
+@pytest.mark.parametrize(
+    ("name", "booted", "says"), [("nic0", 1, "eno1 to nic0"), ("eno1", 1, ""), ("nic0", 2**32, "")]
+)
+async def test_a_card_must_keep_its_name(node, name, booted, says):
+    node.put("proc/stat", f"btime {booted}\n")
+    node.put("sys/class/net/eno1/device/vendor", "")
+    node.put("sys/class/net/eno1/address", "02:00:00:00:00:0a\n")
+    pin = f"[Match]\nMACAddress=02:00:00:00:00:0A\nType=ether\n\n[Link]\nName={name}\n"
+    node.put("usr/local/lib/systemd/network/50-pve-nic0.link", pin)
+    assert await results(node, says) == ({"network changes": "blocked"} if says else FINE)
+
+
+@pytest.mark.parametrize(
+    ("answer", "expected"),
+    [
+        ("""echo '[{"zone":"lab"}]'""", FINE),
+        ("""echo '[{"state":"new","zone":"lab"}]'""", {"SDN changes": "blocked"}),
+        ("exit 2", {"next boot": "unknown"}),
+    ],
+)
+async def test_a_boot_must_not_apply_changes_of_the_sdn(node, answer, expected):
+    node.put("usr/lib/systemd/system/pve-sdn-commit.service", "")
+    node.put("etc/pve/sdn/zones.cfg", "")
+    node.program("pvesh", answer)
+    assert await results(node) == expected
 
 
 async def test_what_cannot_be_read_is_never_ok(node):

@@ -16,6 +16,7 @@ from provd.system.ssh import Completed
 from provd.updates import commands
 from provd.updates.boot.trial import SCRIPT, State, Trial, arm, end, read_trial
 from provd.updates.replies import parse_updates
+from provd.updates.restart import Restart
 
 PEERS = ["192.0.2.2"]
 PIN, HOME = "etc/kernel/proxmox-boot-pin", "var/lib/provd-boot-trial"
@@ -124,6 +125,18 @@ async def test_does_not_wait_for_a_router_that_is_its_own_guest(node):
         "neighbour) echo 192.0.2.1 dev vmbr0 lladdr bc:24:11:00:00:01 STALE;; esac",
     )
     await arm(node.run, [])
+    await boot(node, network=False)
+    assert (await read_trial(node.run)).state is State.PASSED
+
+
+async def test_does_not_wait_for_a_router_that_went_off_with_the_guests(node):
+    await arm(node.run, PEERS)
+    for name in ("qm", "pct", "reboot"):
+        node.program(name)
+    node.program("pvesh", f': >"$PROVD_ROOT/{kernels.NO_NETWORK}"')
+    restart = Restart(node.run, "1", "pve1")
+    await restart.begin((await restart.progress()).boot_id, [100], 300)
+    await eventually(lambda: any(call.startswith("reboot") for call in node.calls()))
     await boot(node, network=False)
     assert (await read_trial(node.run)).state is State.PASSED
 
