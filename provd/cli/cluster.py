@@ -130,6 +130,7 @@ def print_renewal(found: Json, output: str) -> None:
     for title, text in (
         ("Paused", renewal["paused"]),
         ("Waiting", renewal.get("waiting")),
+        ("Members start between", not renewal["ended_at"] and renewal["window"]),
         ("Ended", renewal["ended_at"] and minute(renewal["ended_at"])),
         ("Expected end", renewal["expected_end"] and minute(renewal["expected_end"])),
     ):

@@ -53,7 +53,7 @@ def _versions(pending: Pending) -> frozenset[str]:
 def _pending(members: Sequence[Host], db: Db) -> Pending:
     """Nothing while an update runs."""
     renewal = renewals.latest(db)
-    is_rolling = renewal is not None and renewal.active and renewal.kind is Kind.UPDATE
+    is_rolling = renewal and renewal.active and not renewal.paused and renewal.kind is Kind.UPDATE
     if is_rolling or any(one.kind is Kind.UPDATE for one in operations.active(db)):
         return {}
     return {

@@ -6,6 +6,7 @@
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from datetime import datetime
+from functools import partial
 from math import inf
 from typing import Annotated, Protocol, TypeVar
 
@@ -283,7 +284,7 @@ class ClusterRenewer:
                 case Finish():
                     await self._finish()
                 case Expire():
-                    await self.fleet.change(_expire)
+                    await self.fleet.change(partial(_expire, self.wait.reason))
                 case Rebuild(turn):
                     # Look again at once: the window may have closed meanwhile, which nothing signals.
                     doubt, seconds = await self._rebuild(turn), 0.0
@@ -339,6 +340,7 @@ class ClusterRenewer:
         seconds = inf if renewal.closes_at is None else (renewal.closes_at - now()).total_seconds()
         with trio.move_on_after(max(0.0, seconds)):  # The checks can take minutes.
             if renewal.is_scheduled:
+                self.fleet.store.read(schedule.require_no_failure)
                 renewal = await self.unattended(self.fleet.host(turn.host_id), renewal)
             await self.starters[renewal.kind].start_member(turn.host_id, renewal.started_by, renewal)
 
@@ -389,9 +391,10 @@ def _active(change: Change) -> Renewal:
     return renewal
 
 
-def _expire(change: Change) -> None:
+def _expire(doubt: str, change: Change) -> None:
     if (renewal := renewals.latest(change.db)) is not None and renewal.active and renewal.is_scheduled:
-        _end_scheduled(change, renewal, RunResult.UNFINISHED, "its window has closed")
+        reason = "its window has closed" + f" while it waited: {doubt}" * bool(doubt)
+        _end_scheduled(change, renewal, RunResult.UNFINISHED, reason)
 
 
 def _end_scheduled(change: Change, renewal: Renewal, result: RunResult, reason: str) -> None:

@@ -13,6 +13,7 @@ from attrs import evolve, frozen
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.schedule import (
     HOW_TO_RESUME,
+    STARTED_BY,
     Opening,
     Run,
     RunResult,
@@ -27,6 +28,7 @@ from provd.domain.hosts import Host
 from provd.domain.operations import Kind
 from provd.operations.renew_cluster import ClusterRenewer, Scheduled
 from provd.operations.start_update import ClusterUpdateRequest
+from provd.preflight.preflight import BlockedByChecks
 from provd.store import operations
 from provd.store.cluster import renewals
 from provd.store.cluster import schedule as stored
@@ -36,7 +38,6 @@ from provd.updates.pending import PendingUpdates
 
 LOOK_SECONDS = 60.0
 """The longest sleep, because the clock can be set meanwhile."""
-STARTED_BY = "the schedule"
 
 
 @frozen(kw_only=True, eq=False)
@@ -107,11 +108,13 @@ class UpdateScheduler:
         try:
             if await self._start(schedule, opening):
                 return
-            result, message = RunResult.UP_TO_DATE, "there was nothing to install"
+            result, message = RunResult.UP_TO_DATE, f"there was nothing to install{self._due_restarts()}"
         except StoreUnavailable:
             raise
         except ProvdError as exc:
-            result, message = RunResult.NOT_STARTED, f"the scheduled update did not start: {exc}".rstrip(".")
+            advice = [one.advice for one in exc.checks] if isinstance(exc, BlockedByChecks) else []
+            why = " ".join([str(exc), *advice]).rstrip(". ")
+            result, message = RunResult.NOT_STARTED, f"the scheduled update did not start: {why}"
 
         def write(change: Change) -> None:
             if stored.get(change.db) != schedule:
@@ -122,6 +125,16 @@ class UpdateScheduler:
                 change.note(NewActivity(event=event, message=message, level=Level.WARNING))
 
         await self.fleet.change(write)
+
+    def _due_restarts(self) -> str:
+        """Those that the schedule leaves to the operator."""
+        due = [
+            host.hostname
+            for host in self.pending.members()
+            if (last := self.pending.last(host)) and isinstance(last.updates, Updates)
+            if last.updates.restart_due
+        ]
+        return f". A restart is due on {', '.join(due)}" if due else ""
 
     async def _start(self, schedule: Schedule, opening: Opening) -> bool:
         """False: no member needs anything. Raises `ProvdError` with the reason why it cannot start."""

@@ -169,6 +169,19 @@ async def test_runs_once_in_each_window(lab, autojump_clock):
     assert lab.started == BOTH * 2
 
 
+async def test_a_restart_that_fails_beside_a_run_ends_it(lab, autojump_clock):
+    def fail(change):
+        operation = operations.open_(change.db, lab.hosts[1], Kind.RESTART, "anna", change.at)
+        operations.close(change.db, operation.id, Outcome.FAILED, Reason(), change.at)
+
+    async with lab.running():
+        await trio.sleep_until(2 * HOUR + 60)
+        await lab.fleet.change(fail)
+        await trio.sleep_until(DAY)
+    assert (lab.started, lab.result) == ([("pve1", True)], "failed")
+    assert "restart 2 of pve2 failed. Not updated: pve2" in lab.notified[-1]
+
+
 async def test_a_clock_that_was_far_ahead_blocks_no_window(lab, autojump_clock):
     lab.clock_error = 520 * WEEK + 2 * HOUR
     await lab.run_until(HOUR)

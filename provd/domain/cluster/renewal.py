@@ -194,7 +194,11 @@ def next_step(renewal: Renewal, at: datetime) -> Rebuild | Wait | Pause | Finish
     if (current := renewal.current) is not None and current.operation is not None:
         if current.running:
             return Wait()
-        ended = "was cancelled" if current.operation.outcome is Outcome.CANCELLED else "failed"
+        ended, cause = "failed", current.operation.reason.cause.rstrip(".")
+        if current.operation.outcome is Outcome.CANCELLED:
+            ended = "was cancelled"
+        elif cause and renewal.kind is not Kind.REBUILD:  # It may threaten the next member too.
+            ended += f": {cause}"
         return Pause(f"the {current.operation.kind} of {current.hostname} {ended}")
     if problem := next((turn.problem for turn in renewal.turns if turn.problem), ""):
         return Pause(problem)

@@ -15,6 +15,7 @@ from provd.domain.operations import Operation, Outcome
 from provd.domain.text.wording import listed
 
 DAY = timedelta(days=1)
+STARTED_BY = "the schedule"
 HOW_TO_RESUME = (
     "No scheduled update starts until you resume the schedule, on the page Cluster or with "
     "`provd cluster schedule resume`"

@@ -8,6 +8,7 @@ import trio
 
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Check, Result
+from provd.domain.cluster.schedule import STARTED_BY
 from provd.domain.cluster.updates import Updates
 from provd.domain.errors import ClusterFailed, DeadlinePassed, UpdateFailed
 from provd.domain.text.untrusted_json import one_line
@@ -15,7 +16,7 @@ from provd.domain.text.wording import duration
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
 from provd.operations.steps.verify import what_works
-from provd.store.cluster import updates
+from provd.store.cluster import schedule, updates
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
 from provd.updates import commands, download
@@ -64,6 +65,8 @@ async def wait_for_apt(context: Context) -> None:
 
 
 async def _check(context: Context) -> str:
+    if context.operation.started_by == STARTED_BY:  # It may have waited for the one that has failed.
+        context.fleet.store.read(schedule.require_no_failure)
     await _wait_for_download(context)
     await wait_for_apt(context)
     found = await read_updates(context, refresh=True)

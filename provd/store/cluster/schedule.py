@@ -3,7 +3,8 @@
 from datetime import datetime
 
 from provd.domain.cluster.renewal import Window
-from provd.domain.cluster.schedule import Opening, Run, RunResult, Schedule, Week, Weekday
+from provd.domain.cluster.schedule import Opening, Run, RunResult, Schedule, Week, Weekday, suspension
+from provd.domain.errors import Conflict
 from provd.domain.operations import Operation
 from provd.store import operations
 from provd.store.database import Db, moment, timestamp
@@ -80,6 +81,12 @@ def failures(db: Db) -> list[Operation]:
               AND id NOT IN accepted_failures ORDER BY +id"""
     ).fetchall()
     return [operations.get(db, row["id"]) for row in rows]
+
+
+def require_no_failure(db: Db) -> None:
+    """For a run that has begun. Raises `Conflict`."""
+    if why := suspension(failures(db)):
+        raise Conflict(why)
 
 
 def accept_failures(db: Db) -> None:

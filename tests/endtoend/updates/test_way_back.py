@@ -38,7 +38,7 @@ async def test_a_kernel_without_network_is_given_up(tmp_path):
         await world.call("POST", UPDATE, SHUT_DOWN, expect=202)
         over = await failed_update(world)
         assert f"kernel {NEW_KERNEL} did not work, so pve2 has returned to {FIRST_KERNEL}" in over["cause"]
-        assert "bridge port does not exist" in over["cause"]
+        assert "bridge port does not exist" in (await until(world, "paused"))["paused"]
         assert Event.UPDATE_FELL_BACK in await world.events(over)
         assert (two.boots, running_kernel(two.root)) == (boots + 2, FIRST_KERNEL)
         assert (places(world), running(world)) == (before, {100, 101})

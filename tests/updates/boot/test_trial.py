@@ -131,12 +131,12 @@ async def test_does_not_wait_for_a_router_that_is_its_own_guest(node):
 
 async def test_does_not_wait_for_a_router_that_went_off_with_the_guests(node):
     await arm(node.run, PEERS)
-    for name in ("qm", "pct", "reboot"):
+    for name in ("qm", "pct"):
         node.program(name)
     node.program("pvesh", f': >"$PROVD_ROOT/{kernels.NO_NETWORK}"')
     restart = Restart(node.run, "1", "pve1")
     await restart.begin((await restart.progress()).boot_id, [100], 300)
-    await eventually(lambda: any(call.startswith("reboot") for call in node.calls()))
+    await eventually(lambda: "systemctl reboot" in node.calls())
     await boot(node, network=False)
     assert (await read_trial(node.run)).state is State.PASSED
 
