@@ -5,7 +5,7 @@ from playwright.sync_api import expect
 from browser.homelab import open_homelab
 from browser.pages import choose, open_page
 from deploy.lab.cluster.state import Guest
-from deploy.lab.machine.packages import KERNEL, offer_updates
+from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 
 
 def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
@@ -24,6 +24,12 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         expect(page.locator("#updates")).to_contain_text("<b>tool")
         screenshots.look(page, "cluster-updates")
         page.get_by_role("button", name="Update the cluster…").click()
+        expect(page.locator("#update-verdict")).to_contain_text("OK")
+        expect(page.locator("[data-outlook]")).to_have_text(
+            "pve3: 3 updates. It restarts. Restarted to move: 100 guest100."
+        )
+        screenshots.look(page, "cluster-update")
+        page.locator("#update-guests").uncheck()
         expect(page.locator("#update-checks")).to_contain_text("must restart to move")
         expect(page.locator("#update-go")).to_be_disabled()
         screenshots.look(page, "cluster-update-blocked")
@@ -43,4 +49,14 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         page.get_by_role("button", name="End maintenance").click()
         expect(page.locator("#outcome")).to_contain_text("done")
         assert [guest.node for guest in lab.world.cluster.read().guests] == ["pve3"]
+
+        open_page(page, f"/hosts/{host['id']}")
+        choose(page, "Restart…")
+        expect(page.locator("[data-outlook]")).to_contain_text("Restarted to move")
+        page.locator("#restart-guests").uncheck()
+        page.locator("#restart-shut-down").check()
+        expect(page.locator("[data-outlook]")).to_contain_text("Off meanwhile: 100")
+        page.locator("#restart-go").click()
+        expect(page.locator("#outcome")).to_contain_text("done")
+        assert running_kernel(machine.root) == NEW_KERNEL
         page.close()

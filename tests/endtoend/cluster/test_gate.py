@@ -9,11 +9,13 @@ import pytest
 import trio
 from attrs import define, evolve, field
 
-from deploy.lab.cluster.state import Task
+from deploy.lab.cluster.state import Guest, HaResource, Task
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.troubles import CANNOT_BE, GOES_ON, KINDS, REFUSED, TROUBLES, WAITS, WARNS
 from endtoend.forked import start_provd
+from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, dry_run, running, with_gpu
+from provd.absence import guests, quorum
 from provd.absence.conditions import CONDITIONS
 from provd.cluster import membership_lock
 from provd.domain.activity import Event
@@ -106,14 +108,40 @@ async def open_lab(directory, kind):
 
 
 def test_each_condition_has_a_trouble():
-    assert {trouble.condition for trouble in TROUBLES.values()} - {None} == set(CONDITIONS)
+    """Two of them need a cluster of two, or the operator's choice. They have their own test."""
+    own = {quorum.without_quorum, guests.shut_down_guests}
+    assert {trouble.condition for trouble in TROUBLES.values()} - {None} == set(CONDITIONS) - own
 
 
-@pytest.mark.parametrize("kind", KINDS)
+async def test_a_restart_of_one_of_two_waits_while_ha_is_armed(tmp_path, hold):
+    async with cluster_of(tmp_path / "lab", 2, 3) as (world, [_, three], [_other, host]):
+        with world.cluster.edit() as state:
+            state.guests += [Guest(vmid=100, node="pve2"), with_gpu(101, "pve3")]
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve2"))
+        path, boots = f"/api/hosts/{host['id']}/restart", three.boots
+        report, _ = await dry_run(world, path, SHUT_DOWN)
+        assert {"fencing", "shut down"} <= {one["name"] for one in report["checks"]}
+        operation = await world.call("POST", path, SHUT_DOWN, expect=202)
+        await world.reported(operation, Event.OPERATION_WAITS, HOLDS)
+        with world.cluster.edit() as state:
+            state.ha_disarmed = False
+        hold.unlink()
+        await world.reported(operation, Event.OPERATION_WAITS, "HA is still armed")
+        assert (three.boots, running(world)) == (boots, {100, 101})
+        with world.cluster.edit() as state:
+            state.ha_disarmed = True
+        assert (await world.until_over(operation))["outcome"] == "done"
+
+
+def column_of(kind):
+    return KINDS.index("update" if kind == "restart" else kind)
+
+
+@pytest.mark.parametrize("kind", [*KINDS, "restart"])
 async def test_before_the_start(tmp_path, kind):
     async with open_lab(tmp_path, kind) as lab:
         for title, trouble in TROUBLES.items():
-            expected = trouble.at_start[KINDS.index(kind)]
+            expected = trouble.at_start[column_of(kind)]
             async with trouble.lasts(lab):
                 is_blocked, said = await lab.dry_run()
                 is_named = re.search(trouble.words, said) is not None
@@ -127,7 +155,7 @@ async def test_before_the_start(tmp_path, kind):
         assert lab.world.rows(f"SELECT id FROM operations WHERE host_id = {lab.host['id']}") == []
 
 
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", [*KINDS, "restart"])
 async def test_at_the_last_look(tmp_path, hold, kind):
     async with open_lab(tmp_path, kind) as lab:
         world, boots = lab.world, lab.three.boots
@@ -136,7 +164,7 @@ async def test_at_the_last_look(tmp_path, hold, kind):
         lab.set_backup("first")
         hold.unlink()
         for title, trouble in TROUBLES.items():
-            expected = trouble.at_last_look[KINDS.index(kind)]
+            expected = trouble.at_last_look[column_of(kind)]
             if expected == CANNOT_BE:
                 continue
             async with trouble.lasts(lab):

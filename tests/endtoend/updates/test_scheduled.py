@@ -6,14 +6,13 @@ from contextlib import closing
 from datetime import datetime, timedelta
 from functools import partial
 
-from endtoend.cluster.test_update import calls, places
-
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, TOOLS, offer_updates, running_kernel
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import until
 from endtoend.command import provd
 from endtoend.forked import start_provd
+from endtoend.updates.test_update import calls, places
 from provd.domain.cluster.schedule import Weekday
 from provd.operations import renew_cluster
 from provd.operations.steps import reboot
@@ -92,7 +91,7 @@ async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path, monkey
         script.write_text(script.read_text().replace("what=reboot", "what=poweroff"))
         await open_window(world, 5)
         status = await last_run(world, "failed")
-        assert status["last_run"]["message"].endswith("the update of pve2 failed. Not updated: pve3.")
+        assert status["last_run"]["message"].endswith("pve2 did not come back within 1 s. Not updated: pve3.")
         assert (status["next_run"], status["suspended"]["reason"]) == (None, "Update 1 of pve2 failed.")
         assert (await until(world, "ended_at"))["paused"] is None
 
