@@ -14,17 +14,16 @@ from provd.operations.steps import (
     backups,
     ceph,
     dead_member,
-    fencing,
     guests,
     qdevice,
     replication,
     restore,
     set_up,
-    shutdown,
     versions,
 )
 from provd.operations.steps.context import Services
 from provd.operations.steps.step import Step
+from provd.operations.steps.update import fencing, shutdown
 from provd.store import leftovers
 from provd.store.host_changes import Change
 

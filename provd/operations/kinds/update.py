@@ -6,20 +6,10 @@ from provd.domain.activity import Event, NewActivity
 from provd.domain.hosts import Host
 from provd.domain.operations import Departure, Kind, Operation, OperationOptions
 from provd.operations.kinds.definition import Definition, Phase
-from provd.operations.steps import (
-    absence,
-    ceph,
-    fencing,
-    guests,
-    packages,
-    reboot,
-    replication,
-    restart,
-    shutdown,
-    verify,
-)
+from provd.operations.steps import absence, ceph, guests, replication
 from provd.operations.steps.context import Services
 from provd.operations.steps.step import Step
+from provd.operations.steps.update import fencing, packages, reboot, restart, shutdown, verify
 from provd.store.cluster import departures, safeguards, updates
 from provd.store.host_changes import Change
 

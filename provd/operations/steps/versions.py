@@ -15,9 +15,9 @@ from provd.domain.cluster.updates import Updates
 from provd.domain.cluster.versions import RUN_MACHINES, Lag, Versions, lags, newest
 from provd.domain.errors import ClusterFailed, ProfileFailed, Reason, UpdateFailed
 from provd.domain.text.wording import duration
-from provd.operations.steps import packages
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step
+from provd.operations.steps.update import packages
 from provd.profile.restore.kernel import drivers
 from provd.profile.scripts import HELPERS
 from provd.store.database import now

@@ -12,7 +12,7 @@ from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, moments, run,
 from provd.cluster.leave.guests import GuestMigration
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed
-from provd.operations.steps import reboot
+from provd.operations.steps.update import reboot
 from timeouts import TIMEOUT
 
 

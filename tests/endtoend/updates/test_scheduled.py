@@ -15,7 +15,7 @@ from endtoend.forked import start_provd
 from endtoend.updates.test_update import calls, places
 from provd.domain.cluster.schedule import Weekday
 from provd.operations import renew_cluster
-from provd.operations.steps import reboot
+from provd.operations.steps.update import reboot
 
 SCHEDULE = "/api/cluster/update/schedule"
 

@@ -11,7 +11,7 @@ from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import RENEWAL, until
 from endtoend.forked import start_provd
 from provd.domain.activity import Event
-from provd.operations.steps import reboot
+from provd.operations.steps.update import reboot
 from timeouts import TIMEOUT
 
 UPDATE = "/api/cluster/update"

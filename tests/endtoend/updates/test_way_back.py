@@ -12,7 +12,7 @@ from endtoend.cluster.test_renewal import RENEWAL, until
 from endtoend.updates.small_clusters import SHUT_DOWN, in_daemon, run, running, with_gpu
 from endtoend.updates.test_update import UPDATE, calls, places
 from provd.domain.activity import Event
-from provd.operations.steps import reboot, verify
+from provd.operations.steps.update import reboot, verify
 
 PVESM = """#!/bin/sh
 grep -qs "confold dist-upgrade" "{root}/var/log/programs.log" && state=inactive || state=active

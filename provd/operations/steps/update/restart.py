@@ -10,10 +10,11 @@ from provd.domain.activity import Event, Level
 from provd.domain.checks import Check
 from provd.domain.cluster.updates import Updates
 from provd.domain.operations import Guests, Outcome
-from provd.operations.steps import absence, ceph, fencing, guests, packages, reboot, replication, shutdown
+from provd.operations.steps import absence, ceph, guests, replication
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
-from provd.operations.steps.verify import VERIFY_MEMBER
+from provd.operations.steps.update import fencing, packages, reboot, shutdown
+from provd.operations.steps.update.verify import VERIFY_MEMBER
 from provd.preflight.running_member import GuestChoice
 from provd.store import steps
 from provd.store.cluster import maintenance, updates

@@ -12,9 +12,10 @@ from provd.domain.cluster.updates import Running
 from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch
 from provd.domain.machines.power import PowerAction, PowerFailed, PowerState
 from provd.domain.text.wording import duration
-from provd.operations.steps import absence, packages, shutdown, verify
+from provd.operations.steps import absence
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
+from provd.operations.steps.update import packages, shutdown, verify
 from provd.store import activity
 from provd.store.cluster import updates
 from provd.store.host_changes import Change

@@ -15,7 +15,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
-from provd.operations.steps.verify import what_works
+from provd.operations.steps.update.verify import what_works
 from provd.store.cluster import schedule, updates
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
