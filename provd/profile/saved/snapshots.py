@@ -56,7 +56,8 @@ class SnapshotFiles:
         try:
             system = await trio.to_thread.run_sync(self._load, snapshot)
         except ContentDamaged:
-            await self._note_damage(snapshot)
+            with trio.CancelScope(shield=True):
+                await self._note_damage(snapshot)
             raise
         if system.sizes("damaged"):
             await self._note_damage(snapshot)
