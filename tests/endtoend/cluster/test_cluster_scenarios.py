@@ -127,12 +127,10 @@ async def test_the_configured_member_is_rebuilt(tmp_path: Path) -> None:
         exactly(world, WHOLE, version=version + 2)
         assert never_below_quorum(world)
         warnings = "SELECT message FROM activity WHERE event = 'cluster.certificate_changed'"
-        with trio.fail_after(TIMEOUT):
-            while not world.rows(
-                warnings
-            ):  # Every other connection gets the certificate from before the join.
-                await world.call("POST", "/api/cluster")
-        await world.call("POST", "/api/cluster")
+        for old_workers in (1000.0, 0.0, 0.0):  # They serve the certificate from before the join.
+            with world.cluster.edit() as state:
+                state.timings.old_certificate = state.timings.mixed_certificates = old_workers
+            await world.call("POST", "/api/cluster")
         [warning] = world.rows(warnings)
         assert warning[0].endswith(world.cluster.fingerprint("pve3"))
 

@@ -5,6 +5,7 @@ from functools import partial
 import trio
 
 from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.machine.machine import Phase
 from endtoend.cluster.test_members import cluster_with
 from endtoend.forked import start_provd
 from endtoend.steps.faults import install
@@ -63,15 +64,15 @@ async def test_a_repair_arms_ha_only_after_the_restart_of_the_other_member(tmp_p
 
 async def test_a_guest_that_the_owner_has_shut_down_since_stays_off(tmp_path, monkeypatch):
     faults = hooked(monkeypatch, tmp_path / "faults")
-    async with cluster_with(tmp_path / "lab", 3, members=2) as (world, _, [host]):
+    async with cluster_with(tmp_path / "lab", 3, members=2) as (world, [machine], [host]):
         with world.cluster.edit() as state:
             state.guests += [with_gpu(vmid, "pve3") for vmid in (100, 101, 102)]
             state.ha_resources += [HaResource(sid=f"vm:{vmid}", node="pve3") for vmid in (101, 102)]
         (faults / "check_kernel").write_text("fail before")
         await run(world, f"/api/hosts/{host['id']}/restart", SHUT_DOWN, outcome="failed")
         with trio.fail_after(TIMEOUT):
-            while running(world) != {100, 101, 102}:
-                await trio.sleep(0.05)
+            await machine.wait_phase(Phase.IDLE)
+        assert running(world) == {100, 101, 102}
         with world.cluster.edit() as state:
             state.guests[0].status = state.guests[1].status = "stopped"
         await run(world, f"/api/hosts/{host['id']}/repair")
