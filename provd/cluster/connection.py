@@ -204,7 +204,8 @@ class ClusterConnection:
     def listed_last(self) -> list[RememberedMember]:
         """`remembered` also keeps some that have left."""
         known = self.remembered()
-        return [one for one in known if one.seen_at == max(other.seen_at for other in known)]
+        newest = max((one.seen_at for one in known), default=None)
+        return [one for one in known if one.seen_at == newest]
 
     def remembered(self) -> tuple[RememberedMember, ...]:
         """The known members; none if they belong to another cluster than the configured one.

@@ -65,7 +65,7 @@ class Sequencer:
         if not (failed := fleet.store.read(lambda db: steps.not_done(db, operation.id))):
             return None
         cause = f"these steps did not succeed: {', '.join(row.title for row in failed)}"
-        if kind.strict:  # The leftovers have the reasons.
+        if kind.strict:
             raise Incomplete(failed[0].detail if len(failed) == 1 and failed[0].detail else cause)
         return Reason(cause, evidence=[row.detail for row in failed if row.detail])
 

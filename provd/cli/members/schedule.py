@@ -3,7 +3,7 @@
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.members.updates import guests_option, no_restart_option
+from provd.cli.members.updates import guests_option, no_restart_option, shut_down_option
 from provd.cli.output import minute, output_option, print_fields, print_json
 
 PATH = "/api/cluster/update/schedule"
@@ -32,7 +32,7 @@ def show(client: Client, output: str) -> None:
 @click.argument("weekday", type=click.Choice(WEEKDAYS, case_sensitive=False), metavar="WEEKDAY")
 @click.option("--between", "window", metavar="22:00-06:00", required=True, help="In provd's local time.")
 @guests_option
-@click.option("--shut-down-guests", is_flag=True, help="Guests that cannot move may be shut down.")
+@shut_down_option
 @no_restart_option
 @output_option
 @click.pass_obj

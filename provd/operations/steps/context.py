@@ -34,6 +34,7 @@ from provd.profile.old_system import OldSystem
 from provd.profile.restore.plan import Plan
 from provd.progress.deadlines import HostDeadlines
 from provd.store import leftovers, operations, steps
+from provd.store.cluster import updates
 from provd.store.host_changes import Fleet
 from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed
@@ -133,6 +134,10 @@ class Context(OperationContext):
         if old is None:
             return None
         return old_system.plan(self.host, old, snapshot.facts.restore, self.safeguards.archive_room)
+
+    @property
+    def update_progress(self) -> updates.Progress:
+        return self.fleet.store.read(lambda db: updates.progress(db, self.operation.id))
 
     @property
     def witness(self) -> str:

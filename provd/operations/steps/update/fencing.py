@@ -12,7 +12,6 @@ from provd.domain.text.wording import duration
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
 from provd.store import leftovers
-from provd.store.cluster import updates
 from provd.system.polling import Pauses
 
 POLL_SECONDS = 2.0
@@ -71,7 +70,7 @@ async def _arm(context: Context) -> str:
 
 def _may_arm(context: Context) -> bool:
     """Not while the member may still go down."""
-    progress = context.fleet.store.read(lambda db: updates.progress(db, context.operation.id))
+    progress = context.update_progress
     return context.owes(ARM_HA.name) and (
         progress.before_restart is None or context.has_done("wait_for_boot")
     )

@@ -106,7 +106,7 @@ async def _download(context: Context) -> str:
 
 
 def _logged(context: Context) -> int:
-    return context.fleet.store.read(lambda db: updates.progress(db, context.operation.id)).logged_lines
+    return context.update_progress.logged_lines
 
 
 async def _read_log(context: Context, *, wait: bool = True) -> Log | None:

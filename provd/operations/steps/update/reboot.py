@@ -31,10 +31,6 @@ SLOW_SECONDS = 600.0
 """For a command that writes to the boot partitions."""
 
 
-def progress_of(context: Context) -> updates.Progress:
-    return context.fleet.store.read(lambda db: updates.progress(db, context.operation.id))
-
-
 async def _has_restarted(context: Context, before: Running) -> bool:
     """Raises `ClusterFailed`."""
     return (await shutdown.restart_of(context).progress()).boot_id != before.boot_id
@@ -43,7 +39,7 @@ async def _has_restarted(context: Context, before: Running) -> bool:
 async def _restart(context: Context) -> None:
     """It holds the membership lock until the member is verified."""
     node, restart = context.node, shutdown.restart_of(context)
-    if (before := progress_of(context).before_restart) is not None:  # provd was restarted.
+    if (before := context.update_progress.before_restart) is not None:  # provd was restarted.
         try:
             progress = await restart.progress()
         except (ClusterFailed, HostKeyMismatch):
@@ -59,7 +55,7 @@ async def _restart(context: Context) -> None:
     await context.services.gate.wait(context, begin, also=apt_obstacle, seconds=absence.READY_SECONDS)
     await _arm(context)
     guests = frozenset[int]()
-    if progress_of(context).shut_down_guests:
+    if context.update_progress.shut_down_guests:
         guests = await shutdown.owe_start(context, await restart.running_guests())
     first = f"shutting down {', '.join(map(str, sorted(guests)))}, then " if guests else ""
     await context.report(Event.HOST_RESTARTED, f"{first}restarting {node}")
@@ -102,7 +98,7 @@ async def _is_offline(context: Context) -> bool:
 
 async def _undo_restart(context: Context) -> None:
     """Keep the lock until the cluster has seen the member go, so that nobody counts on its vote."""
-    before, pauses = progress_of(context).before_restart, Pauses(POLL_SECONDS)
+    before, pauses = context.update_progress.before_restart, Pauses(POLL_SECONDS)
     if before is None or context.has_done(WAIT_FOR_BOOT.name):
         return
     with trio.move_on_after(OFFLINE_SECONDS):
@@ -122,7 +118,7 @@ def _restart_on_cancel(context: Context) -> Iterator[str]:
 
 
 async def _wait_for_boot(context: Context) -> None:
-    node, before = context.node, progress_of(context).before_restart
+    node, before = context.node, context.update_progress.before_restart
     if before is None:  # provd was restarted after the refusal.
         raise context.incomplete(Event.UPDATE_NOTE, f"{node} was not restarted")
     pauses, seen, silent_since = Pauses(POLL_SECONDS), "it does not answer", trio.current_time()
@@ -159,7 +155,7 @@ async def _reset_once(context: Context) -> bool:
     """Only if that brings the old kernel. A member that provd merely cannot reach may run guests."""
     power, host, read = context.services.network_start.power, context.host, context.fleet.store.read
     was_reset = read(lambda db: activity.has_in(db, context.operation.id, [Event.HOST_RESET_AFTER_HANG]))
-    if was_reset or not progress_of(context).reset_helps:
+    if was_reset or not context.update_progress.reset_helps:
         return False
     try:
         if not (
@@ -179,7 +175,7 @@ async def _reset_once(context: Context) -> bool:
 
 
 def _console_advice(context: Context) -> Iterator[str]:
-    progress = progress_of(context)
+    progress = context.update_progress
     if not progress.old_kernel:
         yield "Look at its console."
     elif progress.reset_helps:
@@ -193,7 +189,7 @@ def _console_advice(context: Context) -> Iterator[str]:
 
 async def _check_kernel(context: Context) -> str:
     node, ask = context.node, partial(context.ask, seconds=SLOW_SECONDS)
-    if (progress := progress_of(context)).before_restart is None:
+    if (progress := context.update_progress).before_restart is None:
         return "it was not restarted"
     found, now = await trial.read_trial(ask), await packages.read_updates(context, refresh=False)
     if now.kernel == progress.old_kernel:

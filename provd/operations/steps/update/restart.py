@@ -25,14 +25,14 @@ async def _checks(context: Context, found: Updates) -> Sequence[Check]:
     assert departure is not None, "it is saved when the operation starts"
     choice = GuestChoice(
         restart_guests=departure.guests is Guests.RESTART,
-        shut_down_guests=reboot.progress_of(context).shut_down_guests,
+        shut_down_guests=context.update_progress.shut_down_guests,
     )
     return (await context.services.member_checks.restart_now(context.host_id, found, choice)).checks
 
 
 def _emptying(context: Context) -> list[Step]:
     """With the steps that undo it."""
-    found = [shutdown.LEAVE_HA, shutdown.RETURN_TO_HA] if reboot.progress_of(context).shut_down_guests else []
+    found = [shutdown.LEAVE_HA, shutdown.RETURN_TO_HA] if context.update_progress.shut_down_guests else []
     if context.departure is not None and context.departure.drain:
         found += [START_MAINTENANCE, guests.MOVE_GUESTS, guests.END_MAINTENANCE, guests.RETURN_GUESTS]
     return found
@@ -41,7 +41,7 @@ def _emptying(context: Context) -> list[Step]:
 async def _expect(context: Context) -> str:
     """Proxmox VE supports a migration only from older packages to newer ones, so guests move first."""
     found = await packages.read_updates(context, refresh=False)
-    if not (found.packages and found.restart_expected and reboot.progress_of(context).may_restart):
+    if not (found.packages and found.restart_expected and context.update_progress.may_restart):
         return "its guests stay for the installation"
     packages.refuse_if_blocked(await _checks(context, found), f"{context.node} could not restart. ")
     await context.include(*(step.name for step in _emptying(context)))
@@ -54,7 +54,7 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
     found = await packages.read_updates(context, refresh=False)
     if not found.restart_due and not anyway:
         return "none is needed"
-    if not reboot.progress_of(context).may_restart:
+    if not context.update_progress.may_restart:
         message = f"{node} needs a restart, because {found.restart_due}"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
         return message
@@ -91,7 +91,7 @@ def _steps(context: Context, found: Updates, checked: set[str]) -> list[Step]:
 
 
 def _is_unverified(context: Context) -> bool:
-    progress = reboot.progress_of(context)
+    progress = context.update_progress
     is_changed = progress.before_restart is not None or (
         progress.before_apt is not None and not context.plans(reboot.RESTART_MEMBER.name)
     )

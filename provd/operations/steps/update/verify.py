@@ -14,7 +14,6 @@ from provd.operations.steps.autostart import START_SECONDS
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step
 from provd.operations.steps.update.shutdown import restart_of
-from provd.store.cluster import updates
 from provd.system.polling import Pauses
 from provd.updates.running import parse_running, running_command
 
@@ -68,7 +67,7 @@ async def _problem(context: Context, before: Running | None, change: str) -> str
 
 async def _verify(context: Context) -> None:
     node, admin = context.node, context.services.admin
-    progress = context.fleet.store.read(lambda db: updates.progress(db, context.operation.id))
+    progress = context.update_progress
     before, change = progress.before_restart, "the restart"
     if before is None:
         before, change = progress.before_apt, "the update"
