@@ -24,7 +24,7 @@ from provd.cli.login import login, logout
 from provd.cli.machines import machine
 from provd.cli.members.files import files
 from provd.cli.members.leftovers import leftovers, repair
-from provd.cli.members.replace import replace
+from provd.cli.members.replace import COMMANDS as REPLACEMENT
 from provd.cli.members.schedule import schedule
 from provd.cli.members.snapshots import snapshots
 from provd.cli.members.updates import (
@@ -139,7 +139,7 @@ for command in (
     wipe,
     leftovers,
     repair,
-    replace,
+    *REPLACEMENT,
     snapshots,
     files,
     update_host,

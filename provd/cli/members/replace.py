@@ -147,3 +147,6 @@ def _print_plan(report: Json, *, err: bool) -> None:
         if lines:
             click.secho(f"{title}:", bold=True, err=err)
             click.echo("\n".join(f"  {line}" for line in lines), err=err)
+
+
+COMMANDS = (replace,)
