@@ -110,6 +110,8 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
             await services.start(serving, "network boot", network_boot)
         services.start_soon(running, "the inventory's outbox", partial(deliver_to_inventory, parts, environ))
         services.start_soon(running, "the cluster watch", parts.cluster_monitor.serve)
+        services.start_soon(running, "the watch of the nodes", parts.node_watch.serve)
+        services.start_soon(running, "the watch of the pools", parts.node_watch.serve_pools)
         services.start_soon(running, "the notifications", parts.notifier.serve)
         member_hardware = MemberHardware(parts.fleet, parts.cluster_connection)
         services.start_soon(running, "the hardware check", member_hardware.serve)

@@ -34,6 +34,7 @@ from provd.doctor.storage import KnownImage
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind
 from provd.domain.text.secrets import Secret
+from provd.health.watch import NodeWatch
 from provd.images.downloads import Downloads
 from provd.images.files import ImageFiles
 from provd.images.installer_access import InstallerAccess
@@ -354,6 +355,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 passwords=passwords,
                 cluster_connection=connection,
                 cluster_monitor=monitor,
+                node_watch=NodeWatch(fleet=fleet, connection=connection, admin=admin, monitor=monitor),
                 member_machines=member_machines,
                 cluster_access=access,
                 boot_scripts=BootScripts(

@@ -21,6 +21,7 @@ from provd.cli.output import (
     print_fields,
     print_json,
     print_table,
+    styled_health,
     test_option,
     wait_option,
     yes_option,
@@ -61,11 +62,12 @@ def list_hosts(client: Client, output: str) -> None:
             one["mac"],
             one["ip"] or "",
             click.style(one["attention"] or "", fg="yellow"),
+            styled_health(one.get("health")),
         )
         for one in hosts
     ]
     print_table(
-        ("name", "state", "since", "type", "mac", "address", "attention"),
+        ("name", "state", "since", "type", "mac", "address", "attention", "health"),
         rows,
         none="No hosts yet. Add one: provd host add",
     )
@@ -88,6 +90,7 @@ def show(client: Client, host: str, output: str) -> None:
             "name": found["hostname"],
             "id": found["id"],
             "state": f"{styled_state(found['state'])} since {minute(found['state_since'])}",
+            "health": (found.get("health") or {}).get("message"),
             "waiting for": found["expected"],
             "attention": found["attention"],
             "type": found["server_type"],

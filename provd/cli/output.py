@@ -11,7 +11,7 @@ from typing import IO, Any, TypeVar
 import click
 from click.shell_completion import CompletionItem
 
-from provd.cli.client import Client
+from provd.cli.client import Client, Json
 from provd.cli.errors import WrongUse
 from provd.domain.text.wording import duration
 from provd.system.small_files import LARGEST_CREDENTIAL, decode_text
@@ -172,3 +172,12 @@ def folded(text: str, width: int, indent: str) -> str:
     return f"\n{indent}".join(
         textwrap.wrap(text, max(width, 30), break_long_words=False, break_on_hyphens=False)
     )
+
+
+def styled_health(node: Json | None) -> str:
+    """Like `offline for 5 min`. Empty for a host that is no node of the cluster."""
+    if node is None:
+        return ""
+    lasts = f" for {age(node['since'])}" if node["since"] else ""
+    colour = "red" if node["needs_attention"] else "green" if node["status"] == "well" else "blue"
+    return click.style(f"{node['status']}{lasts}", fg=colour)

@@ -6,7 +6,15 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked, Failed
-from provd.cli.output import output_option, print_checks, print_fields, print_json, print_table
+from provd.cli.output import (
+    age,
+    output_option,
+    print_checks,
+    print_fields,
+    print_json,
+    print_table,
+    styled_health,
+)
 from provd.domain.text.wording import duration
 
 
@@ -14,7 +22,7 @@ from provd.domain.text.wording import duration
 @output_option
 @click.pass_obj
 def status(client: Client, output: str) -> None:
-    """Show the state of provd, its hosts and running operations.
+    """Show the health of the cluster, running operations, and what needs you.
 
     The exit code is 3 if something prevents provd from rebuilding hosts.
     """
@@ -32,6 +40,9 @@ def status(client: Client, output: str) -> None:
                 "renewal": described(renewal) if (renewal := found.get("renewal")) else "",
             }
         )
+        if nodes := found.get("health", {}).get("nodes"):
+            click.echo()
+            print_table(("node", "health", "updates", "settings saved"), [*map(_node_row, nodes)], none="")
         if found["operations"]:
             click.echo()
             rows = [
@@ -44,6 +55,17 @@ def status(client: Client, output: str) -> None:
             print_checks(found["problems"])
     if found["result"] == "blocked":
         raise click.exceptions.Exit(Blocked.exit_code)
+
+
+def _node_row(node: Json) -> tuple[str, ...]:
+    pending, saved = node["pending_updates"], node["settings_saved_at"]
+    updates = "unknown" if pending is None else str(pending or "none")
+    return (
+        node["node"],
+        styled_health(node),
+        f"{updates}, with a restart" if node["needs_restart"] else updates,
+        f"{age(saved)} ago" if saved else "never",
+    )
 
 
 def next_step(client: Client) -> str:

@@ -15,7 +15,7 @@ class Topic(StrEnum):
     """An operation succeeded."""
     FAILED = "failed"
     ATTENTION = "attention"
-    """An operation waits for a person."""
+    """An operation or a node needs a person, or a node no longer does."""
     IDENTITY = "identity"
     """Another machine uses the MAC address of a host."""
     HARDWARE = "hardware"
@@ -43,6 +43,11 @@ TOPICS: Mapping[Event, Topic] = {
     Event.WIPE_UNDECIDED: Topic.ATTENTION,
     Event.BOOT_MISSING_HOP: Topic.ATTENTION,
     Event.SNAPSHOT_FAILS: Topic.ATTENTION,
+    Event.NODE_OFFLINE: Topic.ATTENTION,
+    Event.NODE_UNCHECKED: Topic.ATTENTION,
+    Event.NODE_BACK: Topic.ATTENTION,
+    Event.NODE_DEGRADED: Topic.ATTENTION,
+    Event.NODE_WHOLE: Topic.ATTENTION,
     Event.HOST_OTHER_MACHINE: Topic.IDENTITY,
     Event.HOST_SECOND_MACHINE: Topic.IDENTITY,
     Event.HOST_HARDWARE_CHANGED: Topic.HARDWARE,

@@ -47,6 +47,15 @@ CLUSTER_TITLES: Mapping[str, str] = {
     Event.CLUSTER_UPDATES_PENDING: "Updates are pending",
 }
 
+NODES: Mapping[str, tuple[str, str]] = {
+    Event.NODE_OFFLINE: ("offline", "failure"),
+    Event.NODE_UNCHECKED: ("not checked", "warning"),
+    Event.NODE_BACK: ("online again", "success"),
+    Event.NODE_DEGRADED: ("degraded", "failure"),
+    Event.NODE_WHOLE: ("no longer degraded", "success"),
+}
+"""What a node is after each of these events, and the kind of its message."""
+
 
 @frozen(kw_only=True)
 class News:
@@ -61,6 +70,14 @@ class News:
     text: str
     url: str
     line: Activity
+
+    @property
+    def kind(self) -> str:
+        return NODES[self.event][1] if self.event in NODES else KINDS.get(self.topic, "warning")
+
+    @property
+    def counted(self) -> str:
+        return NODES[self.event][0] if self.event in NODES else COUNTED[self.topic]
 
 
 @frozen(kw_only=True)
@@ -85,6 +102,8 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
     match topic:
         case _ if line.event in CLUSTER_TITLES:
             title = CLUSTER_TITLES[line.event]
+        case _ if line.event in NODES:
+            title = f"{name or 'A node'} is {NODES[line.event][0]}"
         case Topic.ATTENTION if line.event == Event.UPDATE_FELL_BACK:
             title = f"{name} is back on its old kernel"
         case Topic.READY if line.event == Event.CLUSTER_RENEWAL_DONE:
@@ -119,7 +138,7 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
         event=line.event,
         topic=topic,
         title=title,
-        text=capitalized(text),
+        text=text if line.event in NODES else capitalized(text),
         url=f"{dashboard_url}{path}",
         line=line,
     )
@@ -131,14 +150,13 @@ def message_of(news: Sequence[News], missed: int, dashboard_url: str) -> Message
     notes = [f"{missed} older notifications could not be delivered in time."] if missed else []
     if len(urgent) == 1 and not missed:
         [one] = urgent
-        return Message(kind=KINDS.get(one.topic, "warning"), title=one.title, text=f"{one.text}\n{one.url}")
+        return Message(kind=one.kind, title=one.title, text=f"{one.text}\n{one.url}")
     listed = [f"{one.title}: {one.text}"[:LONGEST_ENTRY] for one in urgent[:MOST_LISTED]]
     if len(urgent) > MOST_LISTED:
         notes.insert(0, f"And {len(urgent) - MOST_LISTED} more.")
-    counts = Counter(one.topic for one in urgent)
-    title = ", ".join(f"{counts[topic]} {COUNTED[topic]}" for topic in URGENCY if counts[topic])
+    title = ", ".join(f"{count} {what}" for what, count in Counter(one.counted for one in urgent).items())
     return Message(
-        kind=KINDS.get(urgent[0].topic, "warning") if urgent else "warning",
+        kind=urgent[0].kind if urgent else "warning",
         title=f"provd: {title or 'missed notifications'}",
         text="\n".join([*listed, *notes, dashboard_url]),
     )

@@ -1,6 +1,6 @@
 """Takes a snapshot of each member daily and after each operation, for the day on which it dies."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 from datetime import datetime, timedelta
 from functools import partial
@@ -31,7 +31,7 @@ from provd.profile.restore.changes import changes, lost_essentials, with_machine
 from provd.profile.restore.forecast import shown
 from provd.profile.restore.save import READ_SECONDS, read_settings
 from provd.profile.restore.settings import Settings
-from provd.store import hosts, operations
+from provd.store import hosts, leftovers, operations
 from provd.store.cluster import snapshots
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
@@ -152,8 +152,17 @@ class RegularSnapshots:
             risks = parse_risks(await session.run(risks_command(node.name)))
             system = await read_settings(session.run)
         entry = Membership(nodeid=node.nodeid, votes=node.votes, links=dict(node.links))
-        facts = NodeFacts(membership=entry, ceph=system.ceph, guests=tuple(sorted(risks.guests)))
+        facts = NodeFacts(membership=entry, ceph=system.ceph, guests=self._own(host, risks.guests))
         return with_machine(system, machine), facts
+
+    def _own(self, host: Host, present: Collection[int]) -> tuple[int, ...]:
+        """A guest that provd has moved for a maintenance still belongs to its home."""
+
+        def read(db: Db) -> set[int]:
+            at_home = {vmid for vmid in present if leftovers.home_of(db, vmid) is None}
+            return at_home | leftovers.guests(db, host.id).keys()
+
+        return tuple(sorted(self.fleet.store.read(read)))
 
     async def _compare(
         self, host_id: HostId, system: Settings, facts: NodeFacts

@@ -22,6 +22,7 @@ from provd.web.hosts import (
     boot_trail,
     declared_hosts,
     edit,
+    health,
     host,
     inspection,
     power,
@@ -120,7 +121,7 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(security.blueprint(parts.config, pages))
     for page in (answer_preview, declared_hosts, leftovers, readiness, status, system_disks, wipe):
         app.register_blueprint(page.blueprint(parts))
-    for page in (edit, removal, running_system):
+    for page in (edit, health, removal, running_system):
         app.register_blueprint(page.blueprint(parts))
     for page in (all_hosts, host, operation, saved_files):
         app.register_blueprint(page.blueprint(parts, pages))

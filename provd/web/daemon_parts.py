@@ -15,6 +15,7 @@ from provd.config.server_types import ServerTypes
 from provd.doctor.background import BackgroundChecks
 from provd.doctor.doctor import Doctor
 from provd.doctor.sealed_values import SealedValues
+from provd.health.watch import NodeWatch
 from provd.images.downloads import Downloads
 from provd.images.installer_access import InstallerAccess
 from provd.images.jobs import ImageJobs
@@ -97,6 +98,7 @@ class Parts:
     cluster_connection: ClusterConnection
     member_machines: MemberMachines
     cluster_monitor: ClusterMonitor
+    node_watch: NodeWatch
     cluster_access: ClusterAccess
     boot_scripts: BootScripts
     installer_requests: InstallerRequests

@@ -13,10 +13,12 @@ import attrs
 
 from provd.config.server_types import ServerType
 from provd.domain.activity import Activity, Level
+from provd.domain.health import Contact, Status
 from provd.domain.hosts import Host, HostId, HostOptions, OperationId, Sighting
 from provd.domain.installation.products import Product
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Operation, Outcome
+from provd.health.nodes import NodeReport
 from provd.netboot.mac_vendors import vendor_of
 from provd.progress.timeline import MILESTONES
 from provd.progress.usual_times import Usual
@@ -34,6 +36,28 @@ class BuildView(TypedDict):
     outcome: Outcome | None
     started_at: Time
     finished_at: Time | None
+
+
+class NodeHealthView(TypedDict):
+    node: str
+    host_id: HostId | None
+    """null: the node is not a host of provd."""
+    status: Status
+    message: str
+    since: Time | None
+    """When provd first missed it, or when its operation began."""
+    needs_attention: bool
+    online: bool | None
+    """null: unknown."""
+    degraded: Sequence[str]
+    """Its pools and RAIDs that have lost a disk."""
+    pools_checked_at: Time | None
+    pending_updates: int | None
+    """null: unknown."""
+    needs_restart: bool
+    """Now, or after those updates."""
+    settings_saved_at: Time | None
+    """When its newest readable snapshot was last known to be current."""
 
 
 class HostView(TypedDict):
@@ -70,6 +94,8 @@ class HostView(TypedDict):
     """How long rebuilds usually take."""
     builds: Sequence[BuildView]
     """Its last operations, newest last."""
+    health: NodeHealthView | None
+    """null: provd has not seen it in the cluster."""
 
 
 class OperationView(TypedDict):
@@ -138,6 +164,24 @@ class ServerTypeView(TypedDict):
     hostname_prefix: str
 
 
+def health_view(report: NodeReport) -> NodeHealthView:
+    health, reading = report.health, report.reading
+    return {
+        "node": report.name,
+        "host_id": report.host.id if report.host is not None else None,
+        "status": health.status,
+        "message": health.message,
+        "since": rfc3339(health.since) if health.since else None,
+        "needs_attention": health.is_trouble,
+        "online": None if reading.contact is Contact.UNKNOWN else reading.contact is Contact.ONLINE,
+        "degraded": reading.degraded,
+        "pools_checked_at": rfc3339(reading.pools_at) if reading.pools_at else None,
+        "pending_updates": report.pending_updates,
+        "needs_restart": report.needs_restart,
+        "settings_saved_at": rfc3339(report.saved_at) if report.saved_at else None,
+    }
+
+
 def host_view(
     host: Host,
     operation: Operation | None,
@@ -146,6 +190,7 @@ def host_view(
     attention: Attention | None,
     usual: Usual | None,
     builds: Sequence[Operation],
+    node: NodeReport | None = None,
 ) -> HostView:
     """`operation` is the active one, `due` when the host must have left its state; `builds`: newest last."""
     paused = operation is not None and bool(operation.paused)
@@ -173,6 +218,7 @@ def host_view(
         "expected": expected,
         "expected_by": rfc3339(due) if due else None,
         "attention": attention,
+        "health": health_view(node) if node is not None else None,
         "usual": attrs.asdict(usual) if usual else None,
         "builds": [build_view(one) for one in builds],
     }

@@ -8,6 +8,7 @@ header `X-Fragment` and gets only the page's content, which the browser merges i
 from datetime import datetime
 from functools import cache
 from hashlib import blake2b
+from typing import cast
 
 from attrs import frozen
 from jinja2 import Environment, PackageLoader, StrictUndefined
@@ -15,12 +16,13 @@ from quart import Response, g, request
 
 from provd.config.server_types import ServerTypes
 from provd.domain.errors import NotFound
+from provd.domain.health import Status
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
 from provd.domain.text.wording import capitalized, size
 from provd.store import activity
 from provd.store.database import Store, now
 from provd.web.http import assets
-from provd.web.json_views import View, activity_view, rfc3339
+from provd.web.json_views import NodeHealthView, View, activity_view, rfc3339
 from provd.web.words import kind_words, prose, state_words
 
 RECENT = 50
@@ -166,9 +168,17 @@ def environment() -> Environment:
 
 def group(host: View) -> str:
     """The filter on the hosts page that `host` belongs to."""
-    if host["attention"] not in (None, "failed"):
+    node = cast("NodeHealthView | None", host.get("health"))
+    status = node["status"] if node is not None else Status.WELL
+    if host["attention"] == "failed":
+        return "failed"
+    if status is Status.OFFLINE:
+        return "offline"
+    if host["attention"] not in (None, "maintenance") or (node is not None and node["needs_attention"]):
         return "waiting"
-    return str(host["state"]) if host["state"] in SETTLED else "working"
+    if status is Status.MAINTENANCE or host["attention"] == "maintenance":
+        return "maintenance"
+    return str(host["state"]) if host["state"] in SETTLED and status is Status.WELL else "working"
 
 
 def place(step: State, state: State) -> str:

@@ -4,6 +4,7 @@ import re
 
 from markupsafe import Markup, escape
 
+from provd.domain.health import Status
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 
@@ -11,6 +12,7 @@ STATES: dict[str, str] = {
     State.PXE_READY: "waiting for boot",
     State.PXE_BOOTED: "starting installer",
     State.FIRST_BOOT: "setting up",
+    Status.MAINTENANCE: "in maintenance",
 }
 
 KINDS: dict[str, str] = {

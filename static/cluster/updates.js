@@ -1,6 +1,6 @@
 // The dialogs for updates, restarts and maintenance. provd checks each choice, and only what has passed can be started.
 
-import { Problem, call, fragment, post } from "../common/api.js";
+import { Problem, fragment, post } from "../common/api.js";
 import { selected, wireForm } from "../common/forms.js";
 import { parse, refresh } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
@@ -46,7 +46,6 @@ export function wireHostUpdates(id) {
   wireChecked("update", `/api/hosts/${id}/update`, update, watch);
   wireChecked("restart", `/api/hosts/${id}/restart`, restart, watch);
   wireChecked("maintenance", `/api/hosts/${id}/maintenance`, guests, watch);
-  wireForm("end-maintenance-form", async () => watch(await call("DELETE", `/api/hosts/${id}/maintenance`)));
 }
 
 export function wireClusterUpdates() {

@@ -14,4 +14,8 @@ export function wireLeftovers() {
       location.assign(`/ops/${operation.id}`);
     }
   });
+  wireForm("end-maintenance-form", async ({ host }) => {
+    const operation = await call("DELETE", `/api/hosts/${host}/maintenance`);
+    location.assign(`/ops/${operation.id}`);
+  });
 }

@@ -188,3 +188,10 @@ def test_a_success_names_its_failed_steps():
     one = news(Event.OPERATION_DONE, done)
     assert one.title == "pve3 is ready, with problems"
     assert one.text.endswith("These steps did not succeed: Ceph")
+
+
+def test_says_what_has_become_of_nodes():
+    offline, back = news(Event.NODE_OFFLINE), news(Event.NODE_BACK, number=2)
+    assert (offline.title, offline.url) == ("pve3 is offline", f"{URL}/hosts/3")
+    assert [message_of([one], 0, URL).kind for one in (offline, back)] == ["failure", "success"]
+    assert message_of([offline, back], 0, URL).title == "provd: 1 offline, 1 online again"

@@ -162,7 +162,7 @@ def judge_members(cluster: Cluster) -> Iterator[Check]:
         yield warning(
             "members",
             f"{name} is offline.",
-            advice=f"Start it. If it is gone for good, remove it: `pvecm delnode {name}`.",
+            advice=f"Start it. If it is dead, run `provd host replace {name.lower()}`.",
         )
 
 

@@ -78,11 +78,12 @@ class ClusterMonitor:
         self._keys = keys
         self._fleet = fleet
         self._ssh_results: Mapping[str, str] | None = None
+        self._pause = trio.CancelScope()
         self._reported: Mapping[str, tuple[str, str]] = {}
         """The problems in the activity log that have not ended, as `troubles` returns them."""
 
     @property
-    def _can_check(self) -> bool:
+    def can_check(self) -> bool:
         known = self._access.credentials
         return self._access.exists and (known.token is not None or known.password is not None)
 
@@ -103,9 +104,9 @@ class ClusterMonitor:
 
     async def serve(self) -> None:
         """Check periodically, as soon as there are a cluster and credentials."""
-        while not self._can_check:
+        while not self.can_check:
             changed = self._fleet.change_signal.next()
-            if not self._can_check:
+            if not self.can_check:
                 await changed.wait()
         await trio.sleep(SOON)
         failures = 0
@@ -115,8 +116,12 @@ class ClusterMonitor:
                 failures = 0 if snapshot.complete else failures + 1
                 if self._learn and snapshot.survey is not None and snapshot.survey.cluster is not None:
                     await self._learn(snapshot.survey.cluster)
-            with trio.move_on_after(min(retry_delay(failures), EVERY) if failures else EVERY):
+            with trio.move_on_after(min(retry_delay(failures), EVERY) if failures else EVERY) as self._pause:
                 await self._members_changed()
+
+    def hurry(self) -> None:
+        """End the pause before the next periodic check."""
+        self._pause.cancel(reason="a node went offline or came back")
 
     async def _members_changed(self) -> None:
         """Wait until an operation has changed the members of the cluster, or their guests."""
@@ -160,7 +165,7 @@ class ClusterMonitor:
             return self.last
 
     async def _survey(self) -> tuple[Survey | None, str]:
-        if not self._can_check:
+        if not self.can_check:
             return None, ""
         with trio.move_on_after(SURVEY_SECONDS):
             try:

@@ -95,6 +95,12 @@ class Updates:
     """It runs services of Ceph."""
 
     @property
+    def count(self) -> int | None:
+        """Of the packages. None: there seem to be none, but apt could not look everywhere."""
+        is_blind = self.apt_errors or self.repository_errors or not self.has_pve_repository
+        return len(self.packages) or (None if is_blind else 0)
+
+    @property
     def restart_due(self) -> str:
         """Why it needs a restart now, without full stop. Empty: it needs none."""
         if self.next_kernel and self.next_kernel != self.kernel:

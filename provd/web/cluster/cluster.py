@@ -77,7 +77,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @endpoint
     async def check_cluster() -> ClusterView:
         """Check the cluster now."""
-        await watch.look(check_ssh=True)
+        await parts.node_watch.check_everything()
         return cluster_view(parts)
 
     @routes.post("/api/cluster/create")

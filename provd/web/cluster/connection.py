@@ -77,7 +77,7 @@ def blueprint(parts: Parts) -> Blueprint:
             skipped = await parts.member_importer.run(None, g.actor)
         except (ClusterFailed, Conflict) as exc:
             problem = str(exc)
-        await parts.cluster_monitor.look(check_ssh=True)
+        await parts.node_watch.check_everything()
         return Created(import_view(parts, skipped, problem))
 
     @routes.delete("/connection")

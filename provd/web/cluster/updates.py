@@ -50,6 +50,8 @@ class PendingView(TypedDict):
     kernel: str | None
     restart_due: bool | None
     restart_reason: str | None
+    restart_expected: bool
+    """Now, or after these updates."""
     maintenance: bool
     """An operator has put it into maintenance with provd."""
 
@@ -252,6 +254,7 @@ def pending_view(parts: Parts, host: Host) -> PendingView:
         "kernel": None,
         "restart_due": None,
         "restart_reason": None,
+        "restart_expected": False,
         "maintenance": parts.store.read(lambda db: maintenance.is_on(db, host.id)),
     }
     if last is None:
@@ -264,7 +267,7 @@ def pending_view(parts: Parts, host: Host) -> PendingView:
             {"name": one.name, "old": one.old or None, "new": one.new or None} for one in found.packages
         ]
     view["summary"], view["problem"], view["kernel"] = _summary(found), _problem(found), found.kernel
-    view["restart_due"] = bool(found.restart_due)
+    view["restart_due"], view["restart_expected"] = bool(found.restart_due), bool(found.restart_expected)
     view["restart_reason"] = f"{capitalized(found.restart_due)}." if found.restart_due else None
     return view
 
@@ -272,7 +275,7 @@ def pending_view(parts: Parts, host: Host) -> PendingView:
 def _summary(found: Updates) -> str:
     if count := len(found.packages):
         return "1 update" if count == 1 else f"{count} updates"
-    if found.apt_errors or found.repository_errors or not found.has_pve_repository:
+    if found.count is None:
         return "Unknown"
     return f"{found.held_back} held back" if found.held_back else "Up to date"
 

@@ -16,21 +16,24 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.installation.products import Product
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
+from provd.health import nodes
+from provd.health.nodes import NodeReport
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
 from provd.web.cluster.renewal import renewal_view
 from provd.web.daemon_parts import Parts
+from provd.web.hosts.health import cluster_health_view
 from provd.web.hosts.host import as_shown, notes_of
 from provd.web.hosts.host_views import HostRecord, attention_of, records_of
 from provd.web.hosts.machine_questions import questions
 from provd.web.hosts.running_system import RunningSystem, running_system
-from provd.web.json_views import View, operation_view, rfc3339, server_type_view, sighting_view
+from provd.web.json_views import View, health_view, operation_view, rfc3339, server_type_view, sighting_view
 from provd.web.operations.wipe import certificates
 from provd.web.rendering import Pages, environment, group, respond, wants_fragment
 from provd.web.service.first_steps import guide_context
 from provd.web.service.readiness import readiness_view
 
-GROUPS = ("failed", "waiting", "working", "registered", "ready")
+GROUPS = ("offline", "failed", "waiting", "working", "maintenance", "registered", "ready")
 """The filters by state, most urgent first."""
 
 SORTS: Mapping[str, tuple[str, Callable[[View], object]]] = {
@@ -121,8 +124,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         busy = {one.host_id: one for one in parts.store.read_cached(operations.active)}
         renewal = renewal_view(parts) if (latest := parts.cluster_renewer.latest) and latest.active else None
         queued = {one.host_id for one in latest.waiting} - busy.keys() if latest and renewal else set()
+        reports = parts.store.read_cached(nodes.reports)
         outlines = [
-            outline(host, "queued" if host.id in queued else attention_of(parts, host, busy.get(host.id)))
+            outline(host, attention_of(parts, host, busy.get(host.id)), reports.get(host.hostname))
             for host in everyone.values()
         ]
         groups = [group(host) for host in outlines]
@@ -156,6 +160,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             existing_node=parts.cluster_access.section.existing_node,
             takes_password=parts.cluster_access.exists and parts.passwords.is_asked_for,
             cluster=parts.cluster_monitor.trouble,
+            concerns=cluster_health_view(parts)["attention"],
         )
 
     return routes
@@ -173,7 +178,7 @@ def paused_view(parts: Parts, operation: Operation, host: Host) -> View:
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def outline(host: Host, attention: str | None) -> View:
+def outline(host: Host, attention: str | None, node: NodeReport | None) -> View:
     """The fields of a host that a choice needs."""
     return {
         "id": host.id,
@@ -184,6 +189,7 @@ def outline(host: Host, attention: str | None) -> View:
         "state": host.state,
         "state_since": rfc3339(host.state_since),
         "attention": attention,
+        "health": health_view(node) if node is not None else None,
     }
 
 
@@ -197,7 +203,7 @@ def tiles(parts: Parts, shown: Sequence[Host], queued: Collection[HostId] = ()) 
         if system is not None and system.online and record.host.state is State.REGISTERED:
             note = note or "Online in the cluster"
         if record.host.id in queued:
-            return _tile_macro(at)({**record.view(parts), "attention": "queued"}, note, system)
+            return _tile_macro(at)({**record.view(parts), "queued": True}, note, system)
         if not at and record.settled_view is not None:
             return settled_tile(record, note, system)
         return _tile_macro(at)(record.view(parts), note, system)

@@ -11,6 +11,8 @@ from provd.domain.hosts import Discovery, Host, HostId
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
+from provd.health import nodes
+from provd.health.nodes import NodeReport
 from provd.progress.lateness import ON_TIME, Delay, Evidence, judge
 from provd.store import hosts, leftovers, operations
 from provd.store.cluster import departures, maintenance
@@ -33,6 +35,7 @@ class HostRecord:
     """Its last operations, newest last."""
     unresolved: Attention | None
     """What its leftovers mean."""
+    node: NodeReport | None
 
     @property
     def operation(self) -> Operation | None:
@@ -45,7 +48,9 @@ class HostRecord:
         if self.operation is not None or self.host.state not in SETTLED:
             return None
         attention = _idle_attention(self.host, self.unresolved)
-        return host_view(self.host, None, due=None, attention=attention, usual=None, builds=self.builds)
+        return host_view(
+            self.host, None, due=None, attention=attention, usual=None, builds=self.builds, node=self.node
+        )
 
     @cached_property
     def settled_json(self) -> bytes | None:
@@ -59,15 +64,20 @@ class HostRecord:
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def record(host: Host, *builds: Operation, unresolved: Attention | None = None) -> HostRecord:
+def record(
+    host: Host, *builds: Operation, unresolved: Attention | None = None, node: NodeReport | None = None
+) -> HostRecord:
     """The same object until something about the host changes, with its cached views."""
-    return HostRecord(host, builds, unresolved)
+    return HostRecord(host, builds, unresolved, node)
 
 
 def records_of(db: Db, found: Sequence[Host]) -> tuple[HostRecord, ...]:
     builds = operations.latest_of_each(db, BUILDS, [host.id for host in found])
-    left = _unresolved(db)
-    return tuple(record(host, *builds.get(host.id, ()), unresolved=left.get(host.id)) for host in found)
+    left, reports = _unresolved(db), nodes.reports(db)
+    return tuple(
+        record(host, *builds.get(host.id, ()), unresolved=left.get(host.id), node=reports.get(host.hostname))
+        for host in found
+    )
 
 
 def _unresolved(db: Db) -> Mapping[HostId, Attention]:
@@ -155,6 +165,7 @@ def _view(parts: Parts, record: HostRecord) -> HostView:
         attention=attention_of(parts, host, operation),
         usual=parts.usual_times.usual(host, operation),
         builds=record.builds,
+        node=record.node,
     )
 
 

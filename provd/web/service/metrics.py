@@ -20,14 +20,17 @@ from prometheus_client.metrics_core import (
 from prometheus_client.registry import Collector
 
 from provd import __version__
+from provd.domain.health import Status
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
+from provd.health import nodes
 from provd.images.installer_files import INITRD, ISO, KERNEL, MERGED
 from provd.images.live_file import LIVE
 from provd.netboot.tftp.transfer import Outcome as Transfer
 from provd.store import hosts, operations
 from provd.system import loop_delay
 from provd.web.daemon_parts import Parts
+from provd.web.hosts.health import concerns_of
 
 FILES = (KERNEL, INITRD, ISO, MERGED, LIVE)
 
@@ -46,7 +49,14 @@ class Metrics(Collector):
         self._parts = parts
 
     def collect(self) -> Iterator[Metric]:
-        for metrics in (about_provd, about_hosts, about_operations, about_network_boot, about_notifications):
+        for metrics in (
+            about_provd,
+            about_hosts,
+            about_health,
+            about_operations,
+            about_network_boot,
+            about_notifications,
+        ):
             yield from metrics(self._parts)
 
 
@@ -71,6 +81,26 @@ def about_hosts(parts: Parts) -> Iterator[Metric]:
     for host in everyone:
         states_of.add_metric([host.hostname, host.state], 1)
     yield states_of
+
+
+def about_health(parts: Parts) -> Iterator[Metric]:
+    reports = parts.store.read_cached(nodes.reports).values()
+    health = GaugeMetricFamily(
+        "provd_node_health", "1 for the current health of each node, else 0.", labels=["node", "status"]
+    )
+    for report, status in product(reports, Status):
+        health.add_metric([report.name, status], report.health.status is status)
+    yield health
+    pending = {one.name: one.pending_updates for one in reports if one.pending_updates is not None}
+    yield family(GaugeMetricFamily, "provd_node_pending_updates", "Packages to update.", "node", pending)
+    yield family(
+        GaugeMetricFamily,
+        "provd_node_settings_saved_timestamp_seconds",
+        "When the saved settings were last known to be current.",
+        "node",
+        {one.name: one.saved_at.timestamp() for one in reports if one.saved_at is not None},
+    )
+    yield GaugeMetricFamily("provd_attention", "Things that need a person.", len(concerns_of(parts)))
 
 
 def about_operations(parts: Parts) -> Iterator[Metric]:

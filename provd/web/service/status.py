@@ -15,6 +15,7 @@ from provd.store import hosts, operations
 from provd.system import systemd
 from provd.web.cluster.renewal import RenewalView, renewal_view
 from provd.web.daemon_parts import Parts
+from provd.web.hosts.health import ClusterHealthView, as_check, cluster_health_view, concerns_of
 from provd.web.http.endpoints import Unavailable, endpoint
 from provd.web.json_views import OperationView, operation_view
 from provd.web.service.readiness import CHECKS, HEALTH
@@ -41,6 +42,8 @@ class StatusView(TypedDict):
     """The running ones."""
     renewal: RenewalView | None
     """The renewal of the cluster, while it runs or is paused."""
+    health: ClusterHealthView
+    """Its `attention` is also among `problems`, as warnings."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -86,7 +89,7 @@ async def watch_health(parts: Parts) -> None:
 
 
 def status_view(parts: Parts) -> StatusView:
-    found = problems(parts)
+    found = most_urgent_first([*map(as_check, concerns_of(parts)), *problems(parts)])
     renewal = renewal_view(parts)
     states = Counter(host.state for host in parts.store.read_cached(hosts.everyone))
     return {
@@ -97,4 +100,5 @@ def status_view(parts: Parts) -> StatusView:
         "hosts": {state: states[state] for state in State},
         "operations": [operation_view(one) for one in parts.store.read_cached(operations.active)],
         "renewal": renewal if renewal is not None and renewal["ended_at"] is None else None,
+        "health": cluster_health_view(parts),
     }

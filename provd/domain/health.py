@@ -1,0 +1,133 @@
+"""The health of a node: one rule for pages, commands, metrics and notifications."""
+
+from collections.abc import Mapping
+from datetime import datetime
+from enum import StrEnum
+
+from attrs import frozen
+
+from provd.domain.operations import BUILDS, Kind, Operation
+
+
+class Contact(StrEnum):
+    ONLINE = "online"
+    OFFLINE = "offline"
+    """Another node says so."""
+    CUT_OFF = "cut_off"
+    """Its API answers, but it has no contact with the majority of the nodes."""
+    SILENT = "silent"
+    """No node answers."""
+    UNLISTED = "unlisted"
+    """It was removed from the cluster."""
+    UNKNOWN = "unknown"
+    """The nodes that answer refuse provd."""
+
+
+class Status(StrEnum):
+    OFFLINE = "offline"
+    DEGRADED = "degraded"
+    UNKNOWN = "unknown"
+    REBUILDING = "rebuilding"
+    UPDATING = "updating"
+    RESTARTING = "restarting"
+    REMOVING = "removing"
+    MAINTENANCE = "maintenance"
+    WELL = "well"
+
+
+@frozen(kw_only=True)
+class Reading:
+    """What provd last saw of a node. It is stored as JSON, so each field needs a default."""
+
+    contact: Contact = Contact.UNKNOWN
+    refusal: str = ""
+    """Why the contact is unknown."""
+    away_since: datetime | None = None
+    """When provd first missed it."""
+    expected: bool = False
+    """An operation or a maintenance has explained that it is away."""
+    announced: Status | None = None
+    """What provd has notified about its contact. Then it owes the notification of its return."""
+    quorate: bool = True
+    ha_maintenance: bool = False
+    degraded: tuple[str, ...] = ()
+    """A sentence without full stop for each pool or RAID that has lost a disk."""
+    pools_at: datetime | None = None
+    """When they were read last."""
+    pools_error: str = ""
+    """Why the last two attempts to read them have failed."""
+
+
+_WORK: Mapping[Kind, tuple[Status, str]] = {
+    **dict.fromkeys(BUILDS, (Status.REBUILDING, "is being rebuilt")),
+    Kind.UPDATE: (Status.UPDATING, "is being updated"),
+    Kind.RESTART: (Status.RESTARTING, "is being restarted"),
+    Kind.DECOMMISSION: (Status.REMOVING, "is being removed"),
+    Kind.WIPE: (Status.REMOVING, "is being erased"),
+    Kind.MAINTENANCE: (Status.MAINTENANCE, "enters maintenance"),
+    Kind.RETURN: (Status.MAINTENANCE, "returns from maintenance"),
+}
+
+_AWAY: Mapping[Contact, str] = {
+    Contact.OFFLINE: "is offline",
+    Contact.CUT_OFF: "runs, but has no contact with the cluster",
+    Contact.SILENT: "does not answer, and neither does any other node",
+    Contact.UNLISTED: "is no longer in the cluster",
+}
+
+
+@frozen(kw_only=True)
+class NodeState:
+    """All that decides about the health of a node."""
+
+    name: str
+    reading: Reading
+    operation: Operation | None = None
+    """The active one of its host."""
+    may_go_down: bool = False
+    """That operation has come to the point at which the node restarts or leaves."""
+    in_maintenance: bool = False
+    """With provd, or with HA."""
+
+    @property
+    def is_expected_away(self) -> bool:
+        is_at_work = self.operation is not None and not self.operation.paused
+        return self.in_maintenance or (is_at_work and self.may_go_down)
+
+
+@frozen(kw_only=True)
+class Health:
+    status: Status
+    message: str
+    since: datetime | None = None
+    is_trouble: bool = False
+    """It needs a person."""
+
+
+def health_of(node: NodeState) -> Health:
+    name, reading, operation = node.name, node.reading, node.operation
+    is_away = reading.contact is not Contact.ONLINE
+    if is_away and not node.is_expected_away:
+        if reading.expected:
+            return Health(status=Status.UNKNOWN, message=f"provd is checking whether {name} is back.")
+        if reading.contact is Contact.UNKNOWN:
+            status, message = Status.UNKNOWN, f"provd cannot check {name}: {reading.refusal}."
+        else:
+            status, message = Status.OFFLINE, f"{name} {_AWAY[reading.contact]}."
+        return Health(status=status, message=message, since=reading.away_since, is_trouble=True)
+    if operation is not None and not operation.paused and operation.kind in _WORK:
+        status, words = _WORK[operation.kind]
+        return Health(status=status, message=f"{name} {words}.", since=operation.started_at)
+    if node.in_maintenance:
+        message = f"{name} is in maintenance{', and offline' if is_away else ''}."
+        return Health(status=Status.MAINTENANCE, message=message)
+    if is_away:
+        return Health(status=Status.RESTARTING, message=f"{name} is away for an operation.")
+    if reading.degraded:
+        message = f"On {name}, {'; '.join(reading.degraded)}."
+        return Health(status=Status.DEGRADED, message=message, is_trouble=True)
+    if reading.pools_error:
+        message = f"{name} is online, but provd cannot read its pools: {reading.pools_error}."
+        return Health(status=Status.UNKNOWN, message=message, is_trouble=True)
+    unread = " provd has not read its pools." if reading.pools_at is None else ""
+    return Health(status=Status.WELL, message=f"{name} is online.{unread}")

@@ -1,0 +1,121 @@
+"""What needs a person, each with one proposed action."""
+
+from collections.abc import Collection, Iterator
+
+from attrs import frozen
+
+from provd.domain.health import Contact, Status
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
+from provd.health.nodes import NodeReport
+from provd.operations.snapshots import FAILURES_UNTIL_NOTICE
+
+REPLACE_DISK = "Replace the failed disk before another one fails."
+
+
+@frozen(kw_only=True)
+class Action:
+    label: str
+    href: str
+    """The page of the dashboard."""
+    command: str
+    advice: str = ""
+    """For a message, which has no button."""
+
+
+@frozen(kw_only=True)
+class Concern:
+    name: str
+    """Stable, for programs: `offline`, `degraded`."""
+    message: str
+    action: Action
+    host: Host | None = None
+    report: NodeReport | None = None
+    is_urgent: bool = False
+
+
+CHECK_CLUSTER = Action(
+    label="Check the cluster",
+    href="/cluster",
+    command="provd cluster check",
+    advice="Run `provd cluster check`.",
+)
+
+
+def on_page(host: Host, label: str, command: str, part: str = "", advice: str = "") -> Action:
+    """`command` follows `provd host`."""
+    return Action(
+        label=label,
+        href=f"/hosts/{host.id}{part}",
+        command=f"provd host {command} {host.hostname}",
+        advice=advice,
+    )
+
+
+def way_back(name: str, host: Host | None, contact: Contact) -> Action:
+    """For a node that is not online."""
+    if host is None or contact in (Contact.CUT_OFF, Contact.UNKNOWN):
+        return CHECK_CLUSTER
+    if contact is Contact.UNLISTED:
+        advice = "If it has left for good, remove the host instead."
+    else:
+        advice = f"Start it. If it is dead, replace it: `provd host replace {name}`."
+    return on_page(host, "Replace…", "replace", "#replace", advice)
+
+
+def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
+    """The failure of an operation explains more than the absence of its node, so that one is left out."""
+    troubled = [one for one in reports if one.health.is_trouble]
+    for contact in (Contact.SILENT, Contact.UNKNOWN):
+        if len(alike := [one for one in troubled if one.reading.contact is contact]) > 1:
+            yield _of_all(alike)
+            troubled = [one for one in troubled if one not in alike]
+    for report in troubled:
+        if report.host is None or report.host.state is not State.FAILED:
+            yield _of_node(report)
+    if any(not one.reading.quorate for one in reports) and any(
+        one.health.status is Status.OFFLINE for one in reports
+    ):
+        message = "The cluster has no quorum: no guest can start, and its configuration is read-only."
+        yield Concern(name="quorum", message=message, action=CHECK_CLUSTER, is_urgent=True)
+    for report in reports:
+        attempt, host = report.saving, report.host
+        is_failing = attempt is not None and attempt.failures >= FAILURES_UNTIL_NOTICE
+        if host and attempt and is_failing and report.health.status is Status.WELL:
+            message = f"provd cannot save the settings of {report.name}: {attempt.error}."
+            action = on_page(host, "Show the snapshots", "snapshots --take", "#snapshots")
+            yield Concern(name="snapshots", message=message, action=action, host=host)
+
+
+def _of_node(report: NodeReport) -> Concern:
+    host, reading, status = report.host, report.reading, report.health.status
+    if reading.contact is not Contact.ONLINE:
+        action = way_back(report.name, host, reading.contact)
+    elif status is Status.DEGRADED and host is not None:
+        action = on_page(host, "Show the node", "show", advice=REPLACE_DISK)
+    else:
+        action = CHECK_CLUSTER
+    return Concern(
+        name=status,
+        message=report.health.message,
+        action=action,
+        host=host,
+        report=report,
+        is_urgent=status is not Status.UNKNOWN,
+    )
+
+
+def _of_all(reports: Collection[NodeReport]) -> Concern:
+    """The node that was saved last has the newest configuration of the cluster."""
+    first = max(reports, key=lambda one: one.saved_at.timestamp() if one.saved_at else 0)
+    if first.reading.contact is Contact.UNKNOWN:
+        message = f"provd cannot check the nodes: {first.reading.refusal}."
+        return Concern(name=Status.UNKNOWN, message=message, action=CHECK_CLUSTER, report=first)
+    return Concern(
+        name=Status.OFFLINE,
+        message=f"None of the {len(reports)} nodes answers. Check their power, and provd's network.",
+        action=way_back(first.name, first.host, Contact.SILENT),
+        host=first.host,
+        report=first,
+        is_urgent=True,
+    )

@@ -1,0 +1,98 @@
+"""Asks the nodes which of them are online."""
+
+from collections.abc import Collection
+from contextlib import suppress
+
+import trio
+from attrs import Factory, frozen
+
+from provd.cluster.api.member import CertificateChanged, ClusterStatus, check_certificate
+from provd.cluster.connection import ClusterConnection
+from provd.cluster.status.survey import read_ha_maintenance
+from provd.domain.errors import ClusterFailed
+from provd.domain.health import Contact
+from provd.store.cluster.members import RememberedMember
+
+FIRST_SECONDS, ALL_SECONDS = 5.0, 15.0
+"""Time limits for the node that provd asks first, and for asking all of them at once."""
+
+
+@frozen(kw_only=True)
+class Answer:
+    status: ClusterStatus
+    ha_maintenance: frozenset[str] | None = None
+    """None: it did not say."""
+
+    @property
+    def online(self) -> frozenset[str]:
+        return frozenset(node.name.lower() for node in self.status.nodes if node.online)
+
+
+@frozen(kw_only=True)
+class Poll:
+    """By the names of the nodes, in lower case."""
+
+    answers: dict[str, Answer] = Factory(dict)
+    running: set[str] = Factory(set)
+    """These have shown their certificate."""
+    refusals: dict[str, str] = Factory(dict)
+    """Why provd has no answer from a machine that listens at the address of a node."""
+
+    @property
+    def refusal(self) -> str:
+        return next(iter(self.refusals.values()), "")
+
+    @property
+    def best(self) -> Answer | None:
+        """That of the majority, else of the largest part of the cluster."""
+        return max(self.answers.values(), key=lambda one: (one.status.quorate, len(one.online)), default=None)
+
+    def contact(self, name: str) -> Contact:
+        if (best := self.best) is None:
+            return Contact.UNKNOWN if self.refusals else Contact.SILENT
+        if name in best.online:
+            return Contact.ONLINE
+        if all(node.name.lower() != name for node in best.status.nodes):
+            return Contact.UNLISTED
+        return Contact.CUT_OFF if name in self.running else Contact.OFFLINE
+
+
+async def poll(connection: ClusterConnection) -> Poll:
+    """One node is enough while it sees all others."""
+    found, members = Poll(), connection.remembered()
+
+    async def ask(avoid: Collection[str]) -> None:
+        member = await connection.member(avoid=avoid)
+        status, name = await member.status(), member.node_name.lower()
+        if status.name is None:
+            raise ClusterFailed(f"{member.node_name} is not in a cluster")
+        found.running.add(name)
+        found.answers[name] = Answer(status=status)
+        with suppress(ClusterFailed):
+            closed = frozenset(one.lower() for one in await read_ha_maintenance(member))
+            found.answers[name] = Answer(status=status, ha_maintenance=closed)
+
+    async def ask_only(member: RememberedMember) -> None:
+        name = member.name.lower()
+        try:
+            await check_certificate(member.address, connection.section.api_port, member.fingerprint)
+        except CertificateChanged as exc:
+            found.refusals[name] = str(exc)
+            return
+        except ClusterFailed:
+            return
+        found.running.add(name)
+        found.refusals[name] = f"{member.name} did not respond within {ALL_SECONDS:.0f} s"
+        try:
+            await ask([one.name for one in members if one is not member])
+        except ClusterFailed as exc:
+            found.refusals[name] = str(exc)
+
+    with trio.move_on_after(FIRST_SECONDS), suppress(ClusterFailed):
+        await ask(())
+    if found.best is None or not all(node.online for node in found.best.status.nodes):
+        with trio.move_on_after(ALL_SECONDS):
+            async with trio.open_nursery() as nursery:
+                for member in (one for one in members if one.name.lower() not in found.running):
+                    nursery.start_soon(ask_only, member)
+    return found

@@ -1,0 +1,89 @@
+"""Gathers from the database what decides about the health of each node."""
+
+from collections.abc import Mapping
+from datetime import datetime
+
+from attrs import frozen
+
+from provd.absence.away import Away
+from provd.domain.cluster.snapshot import Attempt
+from provd.domain.cluster.updates import Updates
+from provd.domain.health import Contact, Health, NodeState, Reading, health_of
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import SETTLED, State
+from provd.domain.operations import Kind
+from provd.store import hosts, operations
+from provd.store.cluster import node_readings, snapshots, updates
+from provd.store.database import Db
+
+_FOR_A_NODE_THAT_IS_OFF = (Kind.REPLACE, Kind.DECOMMISSION, Kind.WIPE)
+
+
+@frozen(kw_only=True)
+class NodeReport:
+    name: str
+    host: Host | None
+    """None: the node is not a host of provd."""
+    reading: Reading
+    health: Health
+    pending_updates: int | None = None
+    """None: unknown."""
+    needs_restart: bool = False
+    """Now, or after those updates."""
+    saved_at: datetime | None = None
+    """When its saved settings were last known to be current."""
+    saving: Attempt | None = None
+
+
+def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState, Host | None]]:
+    """Without the nodes that have left the cluster for good."""
+    if not readings:
+        return {}
+    by_name = {host.hostname: host for host in hosts.everyone(db) if host.hostname in readings}
+    active, away = {one.host_id: one for one in operations.active(db)}, Away.read(db)
+    changing = {name.lower() for name in away.changing}
+    emptied = away.emptied_by_operator([name for name, one in readings.items() if one.ha_maintenance])
+    found = {}
+    for name, reading in readings.items():
+        host = by_name.get(name)
+        if reading.contact is Contact.UNLISTED and (host is None or host.state is State.REGISTERED):
+            continue
+        operation = active.get(host.id) if host is not None else None
+        is_taken = host is not None and host.state not in SETTLED
+        is_given_up = operation is not None and operation.kind in _FOR_A_NODE_THAT_IS_OFF
+        state = NodeState(
+            name=name,
+            reading=reading,
+            operation=operation,
+            may_go_down=name in changing or is_taken or is_given_up,
+            in_maintenance=name in emptied,
+        )
+        found[name] = state, host
+    return found
+
+
+def reports(db: Db) -> Mapping[str, NodeReport]:
+    """By name. Cheap enough for each change of the database."""
+    found = states(db, node_readings.everyone(db))
+    return {name: _report(db, state, host) for name, (state, host) in found.items()}
+
+
+def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
+    name, health = state.name, health_of(state)
+    if host is None:
+        return NodeReport(name=name, host=None, reading=state.reading, health=health)
+    last, attempt = updates.report_of(db, host.id), snapshots.last_attempt(db, host.id)
+    pending = last.updates if last is not None and isinstance(last.updates, Updates) else None
+    readable = [one.taken_at for one in snapshots.history(db, host.id) if not one.damaged]
+    newest = snapshots.latest(db, host.id)
+    confirmed = attempt.succeeded_at if attempt and newest and not newest.damaged else None
+    return NodeReport(
+        name=name,
+        host=host,
+        reading=state.reading,
+        health=health,
+        pending_updates=pending.count if pending is not None else None,
+        needs_restart=pending is not None and bool(pending.restart_expected),
+        saved_at=max(filter(None, [*readable, confirmed]), default=None),
+        saving=attempt,
+    )

@@ -1,0 +1,195 @@
+"""Looks at the nodes often enough to notice a dead one within two minutes, and reports each change once."""
+
+from collections.abc import Collection, Iterator, Mapping
+from datetime import datetime, timedelta
+from functools import partial
+
+import trio
+from attrs import evolve, field, frozen
+
+from provd.cluster.changes import ClusterAdmin
+from provd.cluster.connection import ClusterConnection
+from provd.cluster.status.monitor import ClusterMonitor
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.health import Contact, Reading, Status, health_of
+from provd.domain.hosts import Host
+from provd.domain.text.wording import duration
+from provd.health import nodes
+from provd.health.concerns import REPLACE_DISK, way_back
+from provd.health.contact import Poll, poll
+from provd.health.pools import read_degraded
+from provd.store import operations
+from provd.store.cluster import node_readings
+from provd.store.database import Db, now
+from provd.store.host_changes import Change, Fleet
+
+SOON, EVERY = 3.0, 20.0
+"""Seconds until the first look, and between two. A look takes up to 20 s, and a notification needs two."""
+GRACE = timedelta(seconds=15)
+"""A restart of corosync or pveproxy takes less."""
+POOLS_SOON, POOLS_EVERY = 60.0, 600.0
+AT_ONCE = 4
+
+Note = tuple[Event, Level, str]
+
+
+@frozen(kw_only=True, eq=False)
+class NodeWatch:
+    fleet: Fleet
+    connection: ClusterConnection
+    admin: ClusterAdmin
+    monitor: ClusterMonitor
+    _looking: trio.Lock = field(init=False, factory=trio.Lock)
+    _pool_failures: set[str] = field(init=False, factory=set)
+    """The nodes whose pools could not be read last time."""
+
+    async def serve(self) -> None:
+        """Until cancelled. After an operation it looks at once, because its node may be back."""
+        await trio.sleep(SOON)
+        while True:
+            active = self._active()
+            if await self.look():
+                self.monitor.hurry()
+            with trio.move_on_after(EVERY):
+                while True:
+                    changed = self.fleet.change_signal.next()
+                    if active - (still := self._active()):
+                        break
+                    active = still
+                    await changed.wait()
+
+    async def serve_pools(self) -> None:
+        await trio.sleep(POOLS_SOON)
+        while True:
+            await self.read_pools()
+            await trio.sleep(POOLS_EVERY)
+
+    async def check_everything(self) -> None:
+        """For an operator who asks: the cluster, SSH, the nodes and their pools."""
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(partial(self.monitor.look, check_ssh=True))
+            await self.look()
+            await self.read_pools()
+
+    def _active(self) -> set[int]:
+        return {one.id for one in self.fleet.store.read_cached(operations.active)}
+
+    async def look(self) -> bool:
+        """Whether a node has gone or come back unexpectedly."""
+        async with self._looking:
+            read = self.fleet.store.read
+            if not self.monitor.can_check:
+                if read(node_readings.everyone):
+                    await self.fleet.change(lambda change: node_readings.replace_all(change.db, {}))
+                return False
+            # An operation can end while the answer about its node is on the way.
+            before = read(lambda db: nodes.states(db, node_readings.everyone(db)))
+            excused = {name for name, (state, _) in before.items() if state.is_expected_away}
+            found = await poll(self.connection)
+            known = [one.name.lower() for one in self.connection.listed_last()]
+            decide = partial(_after_poll, found=found, known=known, excused=excused, at=now())
+            if read(decide)[0] == read(node_readings.everyone):
+                return False  # Each write is an fsync.
+            notes = await self.fleet.change(lambda change: _write(change, *decide(change.db)))
+            return any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
+
+    async def read_pools(self) -> None:
+        """Of the online nodes on which no operation runs."""
+        limit = trio.CapacityLimiter(AT_ONCE)
+
+        async def read(name: str) -> None:
+            async with limit:
+                found = await read_degraded(self.admin, name)
+            is_first_failure = isinstance(found, str) and name not in self._pool_failures
+            (self._pool_failures.add if isinstance(found, str) else self._pool_failures.discard)(name)
+            if not is_first_failure:
+                await self.fleet.change(lambda one: _write(one, *_after_pools(one.db, name, found, one.at)))
+
+        if self.admin.key is not None:
+            states = self.fleet.store.read(lambda db: nodes.states(db, node_readings.everyone(db)))
+            async with trio.open_nursery() as nursery:
+                for name, (state, _) in states.items():
+                    if state.reading.contact is Contact.ONLINE and state.operation is None:
+                        nursery.start_soon(read, name)
+
+
+def _write(change: Change, readings: Mapping[str, Reading], notes: list[NewActivity]) -> list[NewActivity]:
+    node_readings.replace_all(change.db, readings)
+    for note in notes:
+        change.note(note)
+    return notes
+
+
+def _activity(host: Host | None, note: Note) -> NewActivity:
+    event, level, message = note
+    return NewActivity(event=event, level=level, message=message, host_id=host.id if host else None)
+
+
+def _after_poll(
+    db: Db, *, found: Poll, known: Collection[str], excused: Collection[str], at: datetime
+) -> tuple[dict[str, Reading], list[NewActivity]]:
+    old, best = node_readings.everyone(db), found.best
+    listed = [node.name.lower() for node in best.status.nodes] if best is not None else known
+    seen = {name: _seen(name, old.get(name, Reading()), found, at) for name in sorted({*old, *listed})}
+    readings, notes = {}, []
+    for name, (state, host) in nodes.states(db, seen).items():
+        before, reading = old.get(name), state.reading
+        is_online = reading.contact is Contact.ONLINE
+        reading = evolve(reading, expected=not is_online and (state.is_expected_away or name in excused))
+        health = health_of(evolve(state, reading=reading))
+        was_missed = before is not None and before.contact is not Contact.ONLINE and not before.expected
+        is_missed = not is_online and not reading.expected
+        if is_online and before is not None and before.announced is not None:
+            away = duration(abs(at - (before.away_since or at)).total_seconds())
+            notes.append(_activity(host, (Event.NODE_BACK, Level.INFO, f"{name} is back after {away}.")))
+            reading = evolve(reading, announced=None)
+        elif is_missed and was_missed and _is_news(reading, health.status, at):
+            event = Event.NODE_OFFLINE if health.status is Status.OFFLINE else Event.NODE_UNCHECKED
+            message = f"{health.message} {way_back(name, host, reading.contact).advice}"
+            notes.append(_activity(host, (event, Level.WARNING, message)))
+            reading = evolve(reading, announced=health.status)
+        elif is_missed != was_missed and not reading.expected:  # Open pages follow the activity.
+            notes.append(_activity(host, (Event.NODE_SEEN, Level.INFO, health.message)))
+        readings[name] = reading
+    return readings, notes
+
+
+def _seen(name: str, old: Reading, found: Poll, at: datetime) -> Reading:
+    contact, best = found.contact(name), found.best
+    if best is None and old.contact is Contact.UNLISTED:
+        return old
+    closed = best.ha_maintenance if best is not None else None
+    return evolve(
+        old,
+        contact=contact,
+        refusal=found.refusal if contact is Contact.UNKNOWN else "",
+        away_since=None if contact is Contact.ONLINE else old.away_since or at,
+        quorate=best is None or best.status.quorate,
+        ha_maintenance=old.ha_maintenance if closed is None else name in closed,
+    )
+
+
+def _is_news(reading: Reading, status: Status, at: datetime) -> bool:
+    """Whoever has removed a node from the cluster knows that."""
+    is_told = reading.announced in (status, Status.OFFLINE) or reading.contact is Contact.UNLISTED
+    return not is_told and abs(at - (reading.away_since or at)) >= GRACE
+
+
+def _after_pools(
+    db: Db, name: str, found: tuple[str, ...] | str, at: datetime
+) -> tuple[dict[str, Reading], list[NewActivity]]:
+    readings = dict(node_readings.everyone(db))
+    if (known := nodes.states(db, readings).get(name)) is None:
+        return readings, []
+    old, host = known[0].reading, known[1]
+    if isinstance(found, str):
+        return readings | {name: evolve(old, pools_error=found)}, []
+    readings[name] = evolve(old, degraded=found, pools_at=at, pools_error="")
+    return readings, [_activity(host, one) for one in _pool_notes(name, old.degraded, found)]
+
+
+def _pool_notes(name: str, before: Collection[str], found: Collection[str]) -> Iterator[Note]:
+    if new := [one for one in found if one not in before]:
+        yield Event.NODE_DEGRADED, Level.WARNING, f"On {name}, {'; '.join(new)}. {REPLACE_DISK}"
+    elif before and not found:
+        yield Event.NODE_WHOLE, Level.INFO, f"No pool of {name} is degraded any more."

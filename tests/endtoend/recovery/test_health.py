@@ -1,0 +1,139 @@
+"""The first page, the commands, the API, the metrics and the notifications agree on the health of a node."""
+
+import json
+from datetime import timedelta
+
+import pytest
+
+from deploy.lab.cluster.state import Guest
+from deploy.lab.machine.root_directory import write_file
+from endtoend.cluster.test_members import cluster_with
+from endtoend.command import provd
+from endtoend.updates.small_clusters import cluster_of, in_daemon, run
+from provd.domain.activity import Event
+from provd.domain.notifications import TOPICS
+from provd.health import watch
+
+STATE = "proc/spl/kstat/zfs/rpool/state"
+
+
+@pytest.fixture(autouse=True)
+def without_grace(monkeypatch):
+    in_daemon(monkeypatch, watch, SOON=0.1, EVERY=0.3, GRACE=timedelta())
+
+
+def notified(world):
+    rows = world.rows("SELECT event FROM activity WHERE event LIKE 'node.%' ORDER BY id")
+    return [event for (event,) in rows if event in TOPICS]
+
+
+async def health(world, *, look=True):
+    if look:
+        await world.call("POST", "/api/cluster")
+    found = await world.call("GET", "/api/health")
+    return {one["node"]: one for one in found["nodes"]}, {one["name"]: one for one in found["attention"]}
+
+
+async def until_notified(world, *events):
+    async def look():
+        return notified(world)
+
+    assert await world.when(look, lambda found: len(found) >= len(events)) == list(events)
+
+
+async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp_path):
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [_, machine], [_, host]):
+        config = world.lab.configuration
+        await world.call("POST", f"/api/hosts/{host['id']}/snapshots")
+        before = await world.host(host)
+        nodes, attention = await health(world)
+        assert {one["status"] for one in nodes.values()} == {"well"}
+        assert nodes["pve3"]["settings_saved_at"]
+        assert (nodes["pve2"]["settings_saved_at"], nodes["pve1"]["host_id"]) == (None, None)
+        assert "offline" not in attention
+
+        await world.power_off(machine)
+        await until_notified(world, Event.NODE_OFFLINE)
+        await world.restart_killed()
+        nodes, attention = await health(world)
+        after = await world.host(host)
+        assert (after["state"], after["attention"]) == (before["state"], None)
+        assert after["health"] == nodes["pve3"]
+        assert (nodes["pve3"]["status"], nodes["pve3"]["online"]) == ("offline", False)
+        assert next(iter(attention.values()))["action"]["command"] == "provd host replace pve3"
+        assert attention["offline"]["since"] == nodes["pve3"]["since"] is not None
+
+        page = (await world.client.get("/")).text
+        assert page.index('data-concern="offline"') < page.index('id="hosts"')
+        assert page.index(">pve3</a></h3>") < page.index(">pve2</a></h3>")
+        metrics = (await world.client.get("/metrics")).text
+        assert 'provd_node_health{node="pve3",status="offline"} 1.0' in metrics
+        assert 'provd_node_health{node="pve3",status="well"} 0.0' in metrics
+        status = await provd("status", config=config)
+        assert (status.status, "provd host replace pve3" in status.out) == (0, True)
+        assert "offline for" in (await provd("host", "list", config=config)).out
+        checked = json.dumps(await world.call("GET", "/api/cluster"))
+        assert ("provd host replace pve3" in checked, "delnode" in checked) == (True, False)
+
+        await world.power_on_member(machine)
+        await until_notified(world, Event.NODE_OFFLINE, Event.NODE_BACK)
+        assert (await health(world))[0]["pve3"]["status"] == "well"
+
+
+async def test_a_restart_and_a_maintenance_are_normal(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+        path = f"/api/hosts/{host['id']}"
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=102, node="pve3"))
+        await health(world)
+        await world.call("POST", f"{path}/snapshots")
+        restart = await world.call("POST", f"{path}/restart", {}, expect=202)
+        assert (await world.host(host))["health"]["status"] == "restarting"
+        assert (await world.until_over(restart))["outcome"] == "done"
+
+        over = await run(world, f"{path}/maintenance")
+        [newest, *_] = (await world.call("POST", f"{path}/snapshots"))["snapshots"]
+        assert not any("guests" in line for line in newest["changes"])
+        page = (await world.client.get(f"/ops/{over['id']}")).text
+        assert ("End maintenance" in page, "Dismiss" in page) == (True, False)
+        await world.power_off(machine)
+        for _ in range(2):
+            nodes, attention = await health(world)
+        assert (nodes["pve3"]["status"], nodes["pve3"]["online"]) == ("maintenance", False)
+        assert not attention.keys() & {"offline", "leftovers"}
+        assert 'data-group="maintenance">\n' in (await world.client.get("/")).text
+        assert notified(world) == []
+
+
+async def test_a_degraded_pool_counts_and_one_that_cannot_be_read_is_not_well(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], _):
+        write_file(machine.root / STATE, "DEGRADED\n")
+        for _ in range(2):
+            nodes, attention = await health(world)
+        assert nodes["pve3"]["status"] == "degraded"
+        assert "rpool" in attention["degraded"]["message"]
+        write_file(machine.root / STATE, "ONLINE\n")
+        assert (await health(world))[0]["pve3"]["status"] == "well"
+        assert notified(world) == [Event.NODE_DEGRADED, Event.NODE_WHOLE]
+
+        (machine.root / STATE).unlink()
+        (machine.root / STATE).mkdir()
+        for _ in range(2):
+            nodes, attention = await health(world)
+        assert (nodes["pve3"]["status"], "unknown" in attention) == ("unknown", True)
+
+
+async def test_nodes_that_refuse_provd_are_unknown_and_silent_ones_are_offline(tmp_path):
+    async with cluster_of(tmp_path, 2, 3) as (world, machines, _):
+        assert (await health(world))[0].keys() == {"pve2", "pve3"}
+        world.set_faults(broken_paths=["/cluster/status"])
+        await until_notified(world, *[Event.NODE_UNCHECKED] * 2)
+        nodes, attention = await health(world, look=False)
+        assert {(one["status"], one["online"]) for one in nodes.values()} == {("unknown", None)}
+        assert attention["unknown"]["action"]["command"] == "provd cluster check"
+
+        for machine in machines:
+            await world.power_off(machine)
+        await until_notified(world, *[Event.NODE_UNCHECKED] * 2, *[Event.NODE_OFFLINE] * 2)
+        names = [one["name"] for one in (await world.call("GET", "/api/health"))["attention"]]
+        assert (names.count("offline"), names[0]) == (1, "offline")
