@@ -90,6 +90,7 @@ from provd.preflight.replacement.collect import ReplacementReader
 from provd.preflight.replacement.old_machine import OldMachines
 from provd.preflight.restoration import RestorationReader
 from provd.preflight.running_member import MemberChecks
+from provd.preflight.strangers import Strangers
 from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
 from provd.profile.saved.archives import Archives
@@ -189,6 +190,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             restoration=RestorationReader(config, old_system),
             members=member_machines,
             reader=MemberReader(admin, connection),
+            strangers=Strangers(config, boot.neighbours.addresses_of),
         )
         pending_updates = PendingUpdates(fleet, admin, connection)
         member_checks = MemberChecks(preflight, pending_updates)

@@ -38,6 +38,10 @@ class Neighbours:
         """The MAC last seen at `ip`, else the one in the kernel's ARP table, else None."""
         return self._macs.get(ip) or self._by_arp(ip)
 
+    def addresses_of(self, mac: Mac) -> list[IPv4Address]:
+        listed = {IPv4Address(address): one for address, one in self._read_arp().items()}
+        return [ip for ip, one in (self._macs | listed).items() if one == mac]
+
     def other_sender(self, ip: IPv4Address, expected: Mac) -> Mac | None:
         """The MAC of the client at `ip`, if it is certainly not the network card `expected`.
 

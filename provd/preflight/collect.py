@@ -31,8 +31,10 @@ from provd.preflight.facts import ExternalInstaller, Facts, OtherHost
 from provd.preflight.member_reader import MemberReader
 from provd.preflight.protection import Protection
 from provd.preflight.restoration import RestorationReader
+from provd.preflight.strangers import Strangers
 from provd.profile.apply import HostProfiles
 from provd.store import hosts, images, operations
+from provd.store.cluster import members
 from provd.store.database import Db, Store, now
 from provd.store.images import Image
 from provd.store.machines import hardware
@@ -77,6 +79,7 @@ class Preflight:
         members: MemberMachines,
         reader: MemberReader,
         boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
+        strangers: Strangers | None = None,
     ) -> None:
         self._config = config
         self._store = store
@@ -93,6 +96,7 @@ class Preflight:
         self._reader = reader
         self._restoration = restoration
         self._boot_mode = boot_mode
+        self._strangers = strangers
 
     async def collect(
         self,
@@ -147,6 +151,7 @@ class Preflight:
             keep_entry=keep_entry,
             away=before | facts.away,
             new_cluster=new_cluster,
+            stranger=await self._find_stranger(facts, lookup),
         )
         return await self._restoration.add_to(
             await self.absences.add_to(facts, facts.absence), restore, password
@@ -217,6 +222,14 @@ class Preflight:
             ),
             drain=self._config.proxmox.drain if drain is None else drain,
         )
+
+    async def _find_stranger(self, facts: Facts, lookup: Lookup) -> str:
+        is_known = facts.host.ip is not None or facts.member is not None or lookup.found is not None
+        if self._strangers is None or is_known:
+            return ""
+        known = {str(address) for other in facts.others for address in other.addresses}
+        known |= {one.address for one in self._store.read(members.everyone)}
+        return await self._strangers.find(facts.host, known)
 
     async def _find_power(self, host: Host) -> PowerDriver | str | None:
         with trio.move_on_after(POWER_SECONDS):

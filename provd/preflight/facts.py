@@ -113,6 +113,8 @@ class Facts(AbsenceFacts):
     """Which member its machine is, whatever the host is called."""
     still_member: bool = False
     """The cluster lists the host, although its options keep it out."""
+    stranger: str = ""
+    """The address at which it runs a Proxmox system that provd does not know."""
     backups: int = 0
     """How many backups of guests are on its system disk."""
     listed_backups: int | str | None = None

@@ -46,6 +46,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     ceph.osds,
     ceph.packages,
     old_system.system,
+    old_system.stranger,
     old_system.keys,
     workload.backups,
     restore.settings,

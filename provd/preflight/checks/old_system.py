@@ -29,6 +29,18 @@ def system(facts: Facts) -> Check | None:
     return ok("system", f"provd has read the running system of {facts.name}.")
 
 
+def stranger(facts: Facts) -> Check | None:
+    if not facts.stranger:
+        return None
+    return blocked(
+        "unknown system",
+        f"{facts.name} runs a Proxmox system that provd does not know. It would be erased with its guests.",
+        f"its web interface answers at {facts.stranger}",
+        "To keep it, remove this host, and run `provd cluster connect` with its address. To erase it, move "
+        "its guests away, and override this check.",
+    )
+
+
 def _unread(facts: Facts, risks: Risks | str) -> str:
     if isinstance(risks, str):
         return risks

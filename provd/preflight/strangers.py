@@ -1,0 +1,51 @@
+"""Finds a Proxmox system on a host that provd has neither installed nor seen in its cluster."""
+
+from collections.abc import Callable, Collection
+from contextlib import suppress
+from ipaddress import IPv4Address, IPv6Address
+
+import trio
+from attrs import frozen
+
+from provd.config.provisioning import Config
+from provd.domain.hosts import Host, Mac
+
+SECONDS = 2.0
+
+
+def link_local(mac: Mac) -> IPv6Address:
+    """By RFC 4291, appendix A. The bridge of Proxmox VE has the MAC address of its port."""
+    octets = bytes.fromhex(str(mac).replace(":", ""))
+    return IPv6Address(
+        b"\xfe\x80" + bytes([0] * 6 + [octets[0] ^ 2]) + octets[1:3] + b"\xff\xfe" + octets[3:]
+    )
+
+
+@frozen(eq=False)
+class Strangers:
+    config: Config
+    addresses_of: Callable[[Mac], Collection[IPv4Address]]
+    """Those at which provd has heard the card."""
+
+    async def find(self, host: Host, known: Collection[str]) -> str:
+        """The address at which its API port is open; else empty. `known` addresses belong to others.
+
+        provd only asks in its own network.
+        """
+        pxe, wanted = self.config.pxe, host.options.address
+        candidates = {*self.addresses_of(host.mac), *([wanted.cidr.ip] if wanted is not None else [])}
+        near = {str(one) for one in candidates if one.is_loopback or (pxe.enabled and one in pxe.lan[1])}
+        if pxe.enabled:
+            near.add(f"{link_local(host.mac)}%{pxe.lan[0]}")
+        found: list[str] = []
+
+        async def knock(address: str) -> None:
+            with suppress(OSError):
+                async with await trio.open_tcp_stream(address, self.config.proxmox.api_port):
+                    found.append(address)
+
+        with trio.move_on_after(SECONDS):
+            async with trio.open_nursery() as nursery:
+                for address in near - set(known):
+                    nursery.start_soon(knock, address)
+        return min(found, default="")
