@@ -26,7 +26,15 @@ from provd.domain.errors import (
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import State
+from provd.profile.cluster_files.save import (
+    cluster_changes,
+    cluster_part,
+    own_part,
+    read_cluster_files,
+    with_cluster_files,
+)
 from provd.profile.old_system import OldSystem
+from provd.profile.restore.archive import Files
 from provd.profile.restore.changes import changes, lost_essentials, with_machine
 from provd.profile.restore.forecast import shown
 from provd.profile.restore.save import READ_SECONDS, read_settings
@@ -95,11 +103,11 @@ class RegularSnapshots:
 
         try:
             with trio.fail_after(READ_SECONDS):
-                system, facts = await self._read(host)
+                system, cluster, facts = await self._read(host)
         except (OutsideFailed, trio.TooSlowError) as exc:
             await self.fleet.change(partial(record, error=str(exc) or "it did not answer in time"))
             return
-        before, found, lost = await self._compare(host_id, system, facts)
+        before, found, lost = await self._compare(host_id, system, cluster, facts)
         if not found:
             await self.fleet.change(partial(record, error=""))
             return
@@ -117,7 +125,7 @@ class RegularSnapshots:
             snapshots.prune(change.db)
 
         files = self.old_system.snapshots
-        async with files.saving(system) as tree:
+        async with files.saving(with_cluster_files(system, cluster)) as tree:
             await self.fleet.change(write)
         await files.sweep()
         if any(one.damaged for one in self.fleet.store.read(lambda db: snapshots.history(db, host_id))):
@@ -140,7 +148,7 @@ class RegularSnapshots:
             raise Conflict(reason)
         return [one.id for one in operations.latest(db, 1, host_id=host_id)]
 
-    async def _read(self, host: Host) -> tuple[Settings, NodeFacts]:
+    async def _read(self, host: Host) -> tuple[Settings, Files, NodeFacts]:
         admin = self.old_system.admin
         node = (await admin.cluster(None)).node(host.hostname)
         if node is None or not node.online:
@@ -151,9 +159,10 @@ class RegularSnapshots:
                 raise ProfileFailed(f"the member {node.name} has no network card with the address {host.mac}")
             risks = parse_risks(await session.run(risks_command(node.name)))
             system = await read_settings(session.run)
+            cluster = await read_cluster_files(session.run)
         entry = Membership(nodeid=node.nodeid, votes=node.votes, links=dict(node.links))
         facts = NodeFacts(membership=entry, ceph=system.ceph, guests=self._own(host, risks.guests))
-        return with_machine(system, machine), facts
+        return with_machine(system, machine), cluster, facts
 
     def _own(self, host: Host, present: Collection[int]) -> tuple[int, ...]:
         """A guest that provd has moved for a maintenance still belongs to its home."""
@@ -165,20 +174,22 @@ class RegularSnapshots:
         return tuple(sorted(self.fleet.store.read(read)))
 
     async def _compare(
-        self, host_id: HostId, system: Settings, facts: NodeFacts
+        self, host_id: HostId, system: Settings, cluster: Files, facts: NodeFacts
     ) -> tuple[Snapshot | None, list[str], list[str]]:
         """The newest readable regular snapshot, the changes since then, and the lost essential files."""
         history = self.fleet.store.read(lambda db: snapshots.history(db, host_id))
         unread: list[str] = []
         for last in (one for one in history if one.is_regular):
             try:
-                before = await self.old_system.open(last)
+                stored = await self.old_system.snapshots.open(last)
             except StoreUnavailable:
                 raise
             except (StoreError, ProfileFailed):
                 unread = ["the one before cannot be read"]
                 continue
+            before = own_part(stored)
             found = await trio.to_thread.run_sync(changes, before, last.facts, system, facts)
+            found += cluster_changes(cluster_part(stored), cluster)
             if any(one.id > last.id and one.facts.restore is Restore.CLEAN for one in history):
                 return last, unread + found, []  # The operator has chosen that loss.
             return last, unread + found, await trio.to_thread.run_sync(lost_essentials, before, system)

@@ -13,6 +13,7 @@ from provd.domain.installation.disk_options import DEFAULT_LVM
 from provd.domain.installation.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.profile.apply import HostProfiles
+from provd.profile.cluster_files.save import own_part
 from provd.profile.present import Present, read_present
 from provd.profile.restore import network
 from provd.profile.restore.plan import Plan
@@ -56,7 +57,7 @@ class OldSystem:
 
     async def open(self, snapshot: Snapshot) -> Settings:
         """Raises `StoreError` and `ProfileFailed`."""
-        old = await self.snapshots.open(snapshot)
+        old = own_part(await self.snapshots.open(snapshot))
         return old if snapshot.facts.cards is None else network.with_cards(old, snapshot.facts.cards)
 
     async def read(self, node: str, password: Secret | None, detail: Detail = Detail.RUNNING) -> Settings:

@@ -1,0 +1,38 @@
+# shellcheck shell=sh
+# Makes a new system the only node of a cluster that has a saved /etc/pve. It can run again at any point.
+# Arguments: provd's public SSH key, then those of `pvecm create`. The files are in $source.
+r="${PROVD_ROOT:-}" key="$1"
+shift
+pve="$r/etc/pve" source="$r/run/provd-cluster-files" mark="$r/var/lib/pve-cluster/provd-restores"
+fail() { echo "$1" >&2; exit 1; }
+exec 9>"$r/var/lock/provd-cluster-files"
+flock 9
+
+[ -e "$pve/pve-root-ca.pem" ] || fail "/etc/pve is not mounted"
+if [ ! -e "$mark" ]; then
+    [ ! -e "$pve/corosync.conf" ] && [ ! -e "$r/etc/corosync/authkey" ] || fail "it is in a cluster already"
+    for guest in "$pve"/nodes/*/qemu-server/*.conf "$pve"/nodes/*/lxc/*.conf; do
+        [ ! -e "$guest" ] || fail "it has guests already"
+    done
+    : >"$mark" || exit
+fi
+
+# Once it is a cluster, nothing is written again: the owner may have begun to work with it.
+if [ ! -e "$pve/corosync.conf" ]; then
+    cd "$source" || exit
+    # shellcheck disable=SC2016
+    find . -type f -exec sh -c 'pve="$1"; shift; for file; do
+        mkdir -p "$pve/${file%/*}" && cat "$file" >"$pve/$file" && cmp "$file" "$pve/$file" >&2 || exit
+    done' write "$pve" {} + || fail "/etc/pve did not take all files"
+    cd / || exit
+    pvecm create "$@" >&2 9>&- || exit
+fi
+rm -rf "$source"
+
+# /etc/pve stays read-only for some seconds after corosync has quorum. `pvecm updatecerts` waits for that.
+systemctl start corosync 9>&- || exit
+if [ ! -s "$mark" ]; then
+    pvecm updatecerts --force >&2 9>&- && systemctl reload-or-restart pvedaemon pveproxy 9>&- || exit
+    echo "certified" >"$mark"
+fi
+grep -qsF -- "$key" "$pve/priv/authorized_keys" || echo "$key" >>"$pve/priv/authorized_keys"

@@ -1,0 +1,99 @@
+"""/etc/pve is saved with a snapshot, and prepared for a cluster of one."""
+
+import pytest
+
+from fake_root import FakeRoot
+from provd.domain.errors import ProfileFailed
+from provd.profile.cluster_files.prepare import HA, KEYS, REPLICATION, STORAGE, ClusterFiles
+from provd.profile.cluster_files.save import (
+    cluster_changes,
+    cluster_part,
+    own_part,
+    read_cluster_files,
+    with_cluster_files,
+)
+from provd.profile.restore.archive import Entry
+from provd.profile.restore.settings import Settings, listing
+
+COROSYNC = """\
+nodelist {
+  node {
+    name: Pve1
+    nodeid: 1
+  }
+  node {
+    name: pve2
+    nodeid: 2
+  }
+}
+totem {
+  cluster_name: home
+}
+"""
+SAVED = {
+    "corosync.conf": COROSYNC,
+    "sdn/.running-config": "{}",
+    "priv/storage/my nas.pw": "secret",
+    "nodes/Pve1/host.fw": "[OPTIONS]\n",
+    "nodes/pve2/host.fw": "[RULES]\n",
+    "nodes/Pve1/pve-ssl.key": "old",
+    "nodes/Pve1/lxc/101.conf": "#a note\nhostname: wiki\nlock: backup\n\n[before]\nhostname: old\n",
+    "nodes/pve2/qemu-server/9000.conf": "name: base\ntemplate: 1\n",
+    HA: "ct: 101\n\tstate started\n\tmax_restart 2\n\nvm: 102\n\nvm: 103\n\tstate ignored\n",
+    REPLICATION: "local: 101-0\n\ttarget pve2\n\nlocal: 102-0\n\ttarget pve2\n\tdisable\n",
+    STORAGE: "rbd: own\n\tpool a\n\nrbd: other\n\tmonhost 192.0.2.9\n\nnfs: nas\n\tserver 192.0.2.8",
+    KEYS: "ssh-rsa AAAA root@Pve1\nssh-rsa BBBB renamed\nssh-ed25519 CCCC me@laptop\nssh-rsa D root@nas\n",
+}
+VOLATILE = (".vmlist", "priv/authkey.key", "priv/lock/a", "ha/manager_status", "nodes/pve2/lrm_status")
+
+
+def entries(texts):
+    return {path: Entry.of(text) for path, text in texts.items()}
+
+
+async def test_reads_all_but_links_and_what_changes_by_itself(tmp_path):
+    root = FakeRoot(tmp_path)
+    (tmp_path / "etc/pve").mkdir(parents=True, exist_ok=True)
+    with pytest.raises(ProfileFailed):
+        await read_cluster_files(root.run)
+    for path, text in (SAVED | dict.fromkeys(VOLATILE, "now")).items():
+        root.put(f"etc/pve/{path}", text)
+    (tmp_path / "etc/pve/local").symlink_to("nodes/Pve1")
+    assert {path: one.text for path, one in (await read_cluster_files(root.run)).items()} == SAVED
+
+
+def test_a_rebuild_sees_only_the_files_of_its_own_node():
+    own = entries({"etc/pve/nodes/Pve1/host.fw": "[OPTIONS]\n", "etc/pve/nodes/Pve1/lrm_status": "1"})
+    system = Settings({**own, "provd/files": listing(dict.fromkeys(own, 1))})
+    stored = with_cluster_files(system, entries(SAVED))
+    assert own_part(stored).files == system.files
+    assert list(cluster_changes(cluster_part(stored), entries(SAVED))) == []
+    [line] = cluster_changes(cluster_part(stored), entries(SAVED | {"user.cfg": "new"}))
+    assert line.endswith(": /etc/pve/user.cfg")
+
+    damaged = Settings({path: one for path, one in stored.entries.items() if path != f"etc/pve/{STORAGE}"})
+    assert (cluster_part(system), cluster_part(damaged)) == (None, None)
+
+
+def test_nothing_starts_by_itself_and_no_old_system_gets_in():
+    saved = ClusterFiles(entries(SAVED))
+    assert (saved.name, saved.nodes) == ("home", ["Pve1", "pve2"])
+    assert [(one.node, one.label, one.template) for one in saved.guests] == [
+        ("Pve1", "101 wiki", False),
+        ("pve2", "9000 base", True),
+    ]
+    assert [saved.held(path) for path in (HA, REPLICATION, STORAGE)] == [
+        ["ct:101", "vm:102"],
+        ["101-0"],
+        ["own"],
+    ]
+
+    new = ClusterFiles(saved.for_last_node(["BBBB"]))
+    assert SAVED.keys() - new.files.keys() == {"corosync.conf", "nodes/Pve1/pve-ssl.key"}
+    assert [new.held(path) for path in (HA, REPLICATION, STORAGE)] == [[], [], []]
+    assert new.read(HA).startswith(
+        "ct: 101\n\tmax_restart 2\n\tstate ignored\n\nvm: 102\n\tstate ignored\n\n"
+    )
+    assert new.read(STORAGE) == SAVED[STORAGE].replace("pool a\n", "pool a\n\tdisable 1\n")
+    assert new.read(KEYS) == "ssh-ed25519 CCCC me@laptop\nssh-rsa D root@nas\n"
+    assert "lock" not in new.read("nodes/Pve1/lxc/101.conf")
