@@ -37,6 +37,8 @@ class Poll:
     """These have shown their certificate."""
     refusals: dict[str, str] = Factory(dict)
     """Why provd has no answer from a machine that listens at the address of a node."""
+    renewed: list[RememberedMember] = Factory(list)
+    """Those that serve another certificate than the pinned one."""
 
     @property
     def refusal(self) -> str:
@@ -78,6 +80,7 @@ async def poll(connection: ClusterConnection) -> Poll:
             await check_certificate(member.address, connection.section.api_port, member.fingerprint)
         except CertificateChanged as exc:
             found.refusals[name] = str(exc)
+            found.renewed.append(member)
             return
         except ClusterFailed:
             return

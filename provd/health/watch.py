@@ -1,16 +1,20 @@
 """Looks at the nodes often enough to notice a dead one within two minutes, and reports each change once."""
 
 from collections.abc import Collection, Iterator, Mapping
+from contextlib import suppress
 from datetime import datetime, timedelta
 from functools import partial
 
 import trio
 from attrs import evolve, field, frozen
 
-from provd.cluster.changes import ClusterAdmin
+from provd.cluster.changes import LOGIN_SECONDS, ClusterAdmin
 from provd.cluster.connection import ClusterConnection
+from provd.cluster.ssh import certificate
+from provd.cluster.ssh.member_keys import reported_keys
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.health import Contact, Reading, Status, health_of
 from provd.domain.hosts import Host
 from provd.domain.text.wording import duration
@@ -19,7 +23,8 @@ from provd.health.concerns import REPLACE_DISK, way_back
 from provd.health.contact import Poll, poll
 from provd.health.pools import read_degraded
 from provd.store import operations
-from provd.store.cluster import node_readings
+from provd.store.cluster import members, node_readings
+from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
 
@@ -86,12 +91,31 @@ class NodeWatch:
             before = read(lambda db: nodes.states(db, node_readings.everyone(db)))
             excused = {name for name, (state, _) in before.items() if state.is_expected_away}
             found = await poll(self.connection)
+            if found.best is None and any([await self._accept_certificate(one) for one in found.renewed]):
+                found = await poll(self.connection)
             known = [one.name.lower() for one in self.connection.listed_last()]
             decide = partial(_after_poll, found=found, known=known, excused=excused, at=now())
             if read(decide)[0] == read(node_readings.everyone):
                 return False  # Each write is an fsync.
             notes = await self.fleet.change(lambda change: _write(change, *decide(change.db)))
             return any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
+
+    async def _accept_certificate(self, member: RememberedMember) -> bool:
+        """A single node has no other one that could confirm its new certificate."""
+        fingerprint = member.fingerprint
+        if member.ssh_host_keys or self.fleet.store.read(lambda db: reported_keys(db, member)):
+            with trio.move_on_after(LOGIN_SECONDS), suppress(ClusterFailed, SshFailed):
+                async with self.admin.open_node(member.name) as session:
+                    fingerprint = certificate.parse_fingerprint(await session.run(certificate.COMMAND))
+
+        def write(change: Change) -> None:
+            members.remember(change.db, [evolve(member, fingerprint=fingerprint)])
+            message = f"{member.name} has a new certificate, which it confirms over SSH: {fingerprint}"
+            change.note(NewActivity(event=Event.CLUSTER_CERTIFICATE_CHANGED, message=message))
+
+        if fingerprint != member.fingerprint:
+            await self.fleet.change(write)
+        return fingerprint != member.fingerprint
 
     async def read_pools(self) -> None:
         """Of the online nodes on which no operation runs."""

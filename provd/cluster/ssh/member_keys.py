@@ -21,7 +21,7 @@ class MemberKeys:
 
     async def of(self, member: RememberedMember) -> tuple[str, ...]:
         """Lines in the format of `.pub` files. Raises `SshFailed` if the first connection fails."""
-        if reported := self._fleet.store.read(lambda db: _reported_keys(db, member)):
+        if reported := self._fleet.store.read(lambda db: reported_keys(db, member)):
             return reported
         if member.ssh_host_keys:
             return member.ssh_host_keys
@@ -37,7 +37,7 @@ class MemberKeys:
         return (key.line,)
 
 
-def _reported_keys(db: Db, member: RememberedMember) -> tuple[str, ...]:
+def reported_keys(db: Db, member: RememberedMember) -> tuple[str, ...]:
     """Those that the host reported after its installation, if provd installed it."""
     return next(
         (

@@ -137,3 +137,13 @@ async def test_nodes_that_refuse_provd_are_unknown_and_silent_ones_are_offline(t
         await until_notified(world, *[Event.NODE_UNCHECKED] * 2, *[Event.NODE_OFFLINE] * 2)
         names = [one["name"] for one in (await world.call("GET", "/api/health"))["attention"]]
         assert (names.count("offline"), names[0]) == (1, "offline")
+
+
+async def test_a_single_node_confirms_its_new_certificate_over_ssh(tmp_path):
+    async with cluster_of(tmp_path, 2) as (world, _, _):
+        with world.cluster.edit() as state:
+            state.faults.peer_other_cert = ["pve2"]
+        await world.call("POST", "/api/cluster")
+        assert (await health(world))[0]["pve2"]["status"] == "well"
+        [member] = (await world.call("GET", "/api/cluster"))["members"]
+        assert member["fingerprint"] == world.cluster.fingerprint("pve2")

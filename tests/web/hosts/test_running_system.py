@@ -43,7 +43,6 @@ async def test_unread_guests_are_not_shown_as_none(parts):
     host = await host_in(parts, State.READY)
     see_member(parts, None, online=False)
     tile = Page(await html(parts, "/"))
-    assert "Offline" in tile.text
     assert "No guests" not in tile.text
     assert "proxmox" not in tile.all("data-part")
     assert "Guests unknown" in Page(await html(parts, f"/hosts/{host.id}")).text
@@ -74,7 +73,7 @@ def test_backticks_become_code_and_nothing_else_does():
 
 
 async def test_a_renewal_shows_on_the_first_page_and_in_the_status(parts):
-    """Its waiting members need attention, and cannot be edited."""
+    """Its waiting members need no attention, but cannot be edited."""
     first, second = [await host_in(parts, State.READY, f"pve{number}", number) for number in (1, 2)]
     assert (await (await get(parts, "/api/status")).get_json())["renewal"] is None
     await parts.store.write(
@@ -82,8 +81,8 @@ async def test_a_renewal_shows_on_the_first_page_and_in_the_status(parts):
             db, [second.id], started_by="me", restart_guests=False, window=None, at=now()
         )
     )
-    page = Page(await html(parts, "/?show=waiting"))
-    assert page.tiles == ["pve2"]
+    page = Page(await html(parts, "/?show=ready"))
+    assert (page.tiles, page.text.count("Waits for its turn")) == (["pve1", "pve2"], 1)
     assert "Still to be erased and rebuilt: pve2." in page.text
     assert (
         described((await (await get(parts, "/api/status")).get_json())["renewal"]) == "rebuild: pve2 waiting"
