@@ -98,9 +98,13 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
         advice = f"Make sure that provd can log in to {name} over SSH, then check again."
         message = f"provd could not ask {name} whether its guests can move."
         check = unknown("guests", message, str(facts.migrations), advice)
+    elif absence.purpose is Purpose.REBUILD and not facts.is_online:
+        advice = "Start it, so that they can move. If it is dead, replace it instead."
+        message = f"{name} is offline, and a rebuild would erase the local disks of its guests: {names}."
+        check = blocked("guests", message, evidence, advice)
     elif absence.purpose is Purpose.REBUILD and not absence.is_due:
         count, running = counted(left, "guest"), sum(one.status == "running" for one in left)
-        can_move = facts.credentials.ssh_key and facts.is_online and facts.targets
+        can_move = facts.credentials.ssh_key and facts.targets
         check = blocked(
             "guests",
             f"{count} would be lost with the local disks, {running} of them running: {names}.",

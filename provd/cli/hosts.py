@@ -12,6 +12,7 @@ from provd.cli.members.forecast import print_forecast, restore_option, untested_
 from provd.cli.operations import cancel_operation, finish
 from provd.cli.output import (
     age,
+    attention_word,
     confirm,
     host_argument,
     minute,
@@ -61,7 +62,7 @@ def list_hosts(client: Client, output: str) -> None:
             one["server_type"],
             one["mac"],
             one["ip"] or "",
-            click.style(one["attention"] or "", fg="yellow"),
+            click.style(attention_word(one), fg="yellow"),
             styled_health(one.get("health")),
         )
         for one in hosts

@@ -178,6 +178,11 @@ def styled_health(node: Json | None) -> str:
     """Like `offline for 5 min`. Empty for a host that is no node of the cluster."""
     if node is None:
         return ""
-    lasts = f" for {age(node['since'])}" if node["since"] else ""
+    lasts = f" for {age(node['since']).removesuffix(' ago')}" if node["since"] else ""
     colour = "red" if node["needs_attention"] else "green" if node["status"] == "well" else "blue"
     return click.style(f"{node['status']}{lasts}", fg=colour)
+
+
+def attention_word(host: Json) -> str:
+    node = host.get("health")
+    return str(host["attention"] or (node["status"] if node and node["needs_attention"] else ""))

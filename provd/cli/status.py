@@ -64,7 +64,7 @@ def _node_row(node: Json) -> tuple[str, ...]:
         node["node"],
         styled_health(node),
         f"{updates}, with a restart" if node["needs_restart"] else updates,
-        f"{age(saved)} ago" if saved else "never",
+        age(saved) if saved else "never",
     )
 
 

@@ -20,7 +20,11 @@ class Action:
     """The page of the dashboard."""
     command: str
     advice: str = ""
-    """For a message, which has no button."""
+
+    @property
+    def in_words(self) -> str:
+        """For a message, which has no button."""
+        return f"{self.advice} {self.label.rstrip('…')}: `{self.command}`.".lstrip()
 
 
 @frozen(kw_only=True)
@@ -34,12 +38,7 @@ class Concern:
     is_urgent: bool = False
 
 
-CHECK_CLUSTER = Action(
-    label="Check the cluster",
-    href="/cluster",
-    command="provd cluster check",
-    advice="Run `provd cluster check`.",
-)
+CHECK_CLUSTER = Action(label="Check the cluster", href="/cluster", command="provd cluster check")
 
 
 def on_page(host: Host, label: str, command: str, part: str = "", advice: str = "") -> Action:
@@ -52,14 +51,14 @@ def on_page(host: Host, label: str, command: str, part: str = "", advice: str = 
     )
 
 
-def way_back(name: str, host: Host | None, contact: Contact) -> Action:
+def way_back(host: Host | None, contact: Contact) -> Action:
     """For a node that is not online."""
     if host is None or contact in (Contact.CUT_OFF, Contact.UNKNOWN):
         return CHECK_CLUSTER
     if contact is Contact.UNLISTED:
         advice = "If it has left for good, remove the host instead."
     else:
-        advice = f"Start it. If it is dead, replace it: `provd host replace {name}`."
+        advice = "Start it, or replace it if it is dead."
     return on_page(host, "Replace…", "replace", "#replace", advice)
 
 
@@ -90,7 +89,7 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
 def _of_node(report: NodeReport) -> Concern:
     host, reading, status = report.host, report.reading, report.health.status
     if reading.contact is not Contact.ONLINE:
-        action = way_back(report.name, host, reading.contact)
+        action = way_back(host, reading.contact)
     elif status is Status.DEGRADED and host is not None:
         action = on_page(host, "Show the node", "show", advice=REPLACE_DISK)
     else:
@@ -114,7 +113,7 @@ def _of_all(reports: Collection[NodeReport]) -> Concern:
     return Concern(
         name=Status.OFFLINE,
         message=f"None of the {len(reports)} nodes answers. Check their power, and provd's network.",
-        action=way_back(first.name, first.host, Contact.SILENT),
+        action=way_back(first.host, Contact.SILENT),
         host=first.host,
         report=first,
         is_urgent=True,

@@ -169,7 +169,7 @@ def _after_poll(
             reading = evolve(reading, announced=None)
         elif is_missed and was_missed and _is_news(reading, health.status, at):
             event = Event.NODE_OFFLINE if health.status is Status.OFFLINE else Event.NODE_UNCHECKED
-            message = f"{health.message} {way_back(name, host, reading.contact).advice}"
+            message = f"{health.message} {way_back(host, reading.contact).in_words}"
             notes.append(_activity(host, (event, Level.WARNING, message)))
             reading = evolve(reading, announced=health.status)
         elif is_missed != was_missed and not reading.expected:  # Open pages follow the activity.

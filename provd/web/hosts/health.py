@@ -75,9 +75,7 @@ def concerns_of(parts: Parts) -> list[Concern]:
 
 def as_check(concern: Concern) -> Check:
     """Never blocked: that would say that provd cannot work."""
-    action = concern.action
-    advice = action.advice if action.command in action.advice else f"{action.advice} Run `{action.command}`."
-    return warning(concern.name, concern.message, advice=advice.strip())
+    return warning(concern.name, concern.message, advice=concern.action.in_words)
 
 
 def _of_hosts(parts: Parts) -> Iterator[Concern]:
