@@ -9,7 +9,7 @@ import trio
 
 from deploy.lab.cluster import ha
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from deploy.lab.machine.machine import Machine, Phase
 
 NAME, POLL_SECONDS = "pve3", 0.5
@@ -19,8 +19,9 @@ GUESTS = {
     111: ("wiki", "nas"),
     112: ("photos", "local-lvm"),
     113: ("test", "local-lvm"),
+    114: ("mail", "local-zfs"),
 }
-"""HA recovers the first one, and the third one has a backup."""
+"""HA recovers the first one, the third one has a backup, and the last one a replica."""
 
 
 def add_guests(cluster: Cluster) -> None:
@@ -30,6 +31,8 @@ def add_guests(cluster: Cluster) -> None:
             disk = f"{storage}:vm-{vmid}-disk-0,size=8G"
             state.guests.append(Guest(vmid=vmid, node=NAME, name=name, config={"scsi0": disk}))
         state.ha_resources.append(HaResource(sid="vm:110", node=NAME))
+        state.storages.append(Storage(storage="local-zfs", type="zfspool"))
+        state.guests[-1].replicas = {"pve2": {"local-zfs:vm-114-disk-0": time.time() - 300}}
         at = time.time() - 9 * 3600
         backup = time.strftime("nas:backup/vzdump-qemu-112-%Y_%m_%d-%H_%M_%S.vma.zst", time.localtime(at))
         next(one for one in state.storages if one.storage == "nas").backups[backup] = at
@@ -46,10 +49,12 @@ async def let_die(
     machine.replace_disk("nvme0n1", serial="S6B0NXSPARE1")
     with cluster.edit() as state:
         ha.move_guest(state, 110, "pve1")
+        # Until now the job would have blocked the rebuild for which the lab waits at its start.
+        state.replication.append(ReplicationJob(id="114-0", guest=114, source=NAME, target="pve2"))
         for guest in state.guests:
             if guest.node == NAME:
                 guest.status = "stopped"
-                guest.lost = [f"local-lvm:vm-{guest.vmid}-disk-0"]
+                guest.lost = [f"{storage}:vm-{guest.vmid}-disk-0" for storage in ("local-lvm", "local-zfs")]
     say(f"the system disk of {NAME} has died")
 
 

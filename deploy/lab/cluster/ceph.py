@@ -39,6 +39,11 @@ def ceph(machine: Machine, words: list[str]) -> int:
             if objection := _objection(cluster_of(machine).read(), kind, question, set(names)):
                 sys.stderr.write(f"Error EBUSY: {objection}\n")
                 return BUSY
+        case ["mon", "dump"]:
+            state = cluster_of(machine).read()
+            for rank, name in enumerate(one for one in state.ceph_nodes if one in state.nodes):
+                address = state.nodes[name].ring0_addr
+                print(f"{rank}: [v2:{address}:3300/0,v1:{address}:6789/0] mon.{name}")
         case ["mon", "remove", _] | ["auth", "rm", _]:
             pass
         case ["osd", ("set-group" | "unset-group") as verb, "noout", node]:

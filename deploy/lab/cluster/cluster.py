@@ -12,13 +12,13 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from deploy.lab.cluster import ha, history, served_certificate
+from deploy.lab.cluster import guest_files, ha, history, served_certificate
 from deploy.lab.cluster.history import Moment
 from deploy.lab.cluster.locked_file import exclusive, read_document, replace_file, write_document
 from deploy.lab.cluster.machine import Machine, install_pve_tools
 from deploy.lab.cluster.membership import corosync_conf
 from deploy.lab.cluster.network import management_address
-from deploy.lab.cluster.state import ClusterNode, ClusterState, Guest
+from deploy.lab.cluster.state import ClusterNode, ClusterState
 
 
 class Cluster:
@@ -81,6 +81,7 @@ class Cluster:
     def read(self) -> ClusterState:
         """A copy of the current state."""
         state = ClusterState.load(read_document(self.document))
+        guest_files.follow(state, self.pve / "nodes")
         ha.settle(state, time.time())
         return state
 
@@ -242,7 +243,7 @@ def _move_guests(nodes: Path, before: ClusterState, after: ClusterState) -> None
 
     If that directory was deleted, the guest is lost, as in reality.
     """
-    was, is_now = ({_configuration_path(guest): guest for guest in state.guests} for state in (before, after))
+    was, is_now = ({guest_files.path_of(guest): guest for guest in state.guests} for state in (before, after))
     left = {was[file].vmid: nodes / file for file in was.keys() - is_now.keys()}
     for file in is_now.keys() - was.keys():
         guest = is_now[file]
@@ -251,16 +252,6 @@ def _move_guests(nodes: Path, before: ClusterState, after: ClusterState) -> None
             # A migration renames the file, so a reader never finds the guest on no node.
             if guest.vmid in left and left[guest.vmid].exists():
                 left[guest.vmid].rename(nodes / file)
-            replace_file(nodes / file, _configuration_text(guest).encode())
+            replace_file(nodes / file, guest_files.text_of(guest).encode())
     for path in left.values():
         path.unlink(missing_ok=True)
-
-
-def _configuration_text(guest: Guest) -> str:
-    settings = "".join(f"{key}: {value}\n" for key, value in {"memory": "2048", **guest.config}.items())
-    return settings + "".join(f"\n[{name}]\n{settings}" for name in guest.snapshots)
-
-
-def _configuration_path(guest: Guest) -> str:
-    directory = "lxc" if guest.type == "lxc" else "qemu-server"
-    return f"{guest.node}/{directory}/{guest.vmid}.conf"

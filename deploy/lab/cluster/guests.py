@@ -37,7 +37,7 @@ def pvesh(machine: Machine, words: list[str]) -> int:
     state = cluster_of(machine).read()
     try:
         if verb == "get":
-            print(json.dumps(_get(machine, state, path), separators=(",", ":")))
+            print(json.dumps(_get(machine, state, path, options.get("--volume", "")), separators=(",", ":")))
         elif path.endswith("/startall"):
             print(*start_all(machine, options["--vms"].split(","), force="--force" in options), sep="\n")
         elif path.endswith("/stopall"):
@@ -90,7 +90,7 @@ def free(machine: Machine, words: list[str]) -> int:
     return 0
 
 
-def _get(machine: Machine, state: ClusterState, path: str) -> Any:
+def _get(machine: Machine, state: ClusterState, path: str, volume: str = "") -> Any:
     match path:
         case "/cluster/resources":
             return migration.storage_rows(state) + [
@@ -110,8 +110,15 @@ def _get(machine: Machine, state: ClusterState, path: str) -> Any:
     if listed := re.fullmatch(r"/nodes/([^/]+)/storage/([^/]+)/content", path):
         for storage in state.storages:
             if storage.storage == listed[2] and listed[1] in (storage.nodes or listed.groups()):
+                server = storage.options.get("server")
+                if any(not one.online and server in one.links.values() for one in state.nodes.values()):
+                    raise Refused(f"storage '{storage.storage}' is not online")
                 return volumes.content(state, listed[1], storage)
         raise Refused(f"storage '{listed[2]}' is not available on node '{listed[1]}'")
+    if path.endswith("/vzdump/extractconfig"):
+        if (config := volumes.backup_config(state, volume)) is None:
+            raise Refused(f"volume '{volume}' does not exist")
+        return config
     guest, action = _guest_at(state, path)
     if action == "current":
         return {"status": guest.status, "vmid": guest.vmid}

@@ -4,7 +4,7 @@ import re
 import sys
 import time
 
-from deploy.lab.cluster import ha
+from deploy.lab.cluster import ha, node_offer
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.pvecm import DIED, PMXCFS_DOWN
 from deploy.lab.cluster.services import cluster_of
@@ -50,7 +50,13 @@ def _set_state(machine: Machine, sid: str, wanted: str) -> int:
     with cluster_of(machine).edit() as state:
         for resource in state.ha_resources:
             if resource.sid == sid:
+                if resource.state == "error" and wanted != "disabled":
+                    return _die(f"service '{sid}' in error state, must be disabled and fixed first")
+                starts = resource.state in ("disabled", "stopped") and wanted == "started"
                 resource.state = wanted
+                for guest in (one for one in state.guests if starts and sid.endswith(f":{one.vmid}")):
+                    fails = any(node_offer.start_problems(state, guest, guest.node))
+                    resource.state, guest.status = ("error", "stopped") if fails else (wanted, "running")
                 return 0
     return _die(f"update resource failed: no such resource '{sid}'")
 

@@ -20,6 +20,10 @@ def path_of(storage: str) -> str:
 
 def start_problems(state: ClusterState, guest: Guest, node: str) -> Iterator[str]:
     """A live migration also starts the guest on its target."""
+    replicas = guest.replicas.get(node, {})
+    for volume in (value.partition(",")[0] for value in guest.config.values()):
+        if volume in guest.lost and volume not in replicas:
+            yield f"volume '{volume}' does not exist"
     storage, _, script = guest.config.get("hookscript", "").partition(":")
     if script and not _file(state, node, f"{path_of(storage)}/{script}"):
         yield f"hookscript error for {guest.vmid} on pre-start: script '{storage}:{script}' does not exist"

@@ -78,4 +78,5 @@ PROGRAMS: dict[str, Callable[[Machine, list[str]], int]] = {
     "qm": guests.qm,
     "qmrestore": volumes.qmrestore,
     "systemctl": systemctl,
+    "zfs-snapshots": volumes.zfs_snapshots,
 }

@@ -119,6 +119,7 @@ class Guest:
     shuts_down: bool = True  # when it is asked to
     starts_on: list[str] = Factory(list)  # nodes that have its devices; empty: every node
     lost: list[str] = Factory(list)  # volumes in its configuration that do not exist
+    replicas: dict[str, dict[str, float]] = Factory(dict)  # by node: Unix times by volume ID
 
 
 @define(kw_only=True)
@@ -162,6 +163,8 @@ class Storage:
     size: int = 1 << 40  # bytes
     free: dict[str, int] = Factory(dict)  # bytes by node, if it is not empty there
     backups: dict[str, float] = Factory(dict)  # Unix times by volume ID
+    # By volume ID: `config` of the guest at that time, `size`, and the `state` of its verification.
+    backup_details: dict[str, dict[str, Any]] = Factory(dict)
     options: dict[str, str] = Factory(dict)  # more keys of storage.cfg: {"server": "192.0.2.50"}
 
 
