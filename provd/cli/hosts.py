@@ -7,8 +7,8 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.edit_host import edit
 from provd.cli.errors import Blocked, Failed, WrongUse
-from provd.cli.members.files import deleted_files
 from provd.cli.members.forecast import print_forecast, restore_option, untested_option
+from provd.cli.members.removal import remove
 from provd.cli.operations import cancel_operation, finish
 from provd.cli.output import (
     age,
@@ -25,7 +25,7 @@ from provd.cli.output import (
     wait_option,
     yes_option,
 )
-from provd.cli.wipe import described, given_up
+from provd.cli.wipe import given_up
 from provd.domain.installation.products import Product
 from provd.domain.text.wording import size
 
@@ -355,46 +355,6 @@ def cancel(client: Client, host: str, yes: bool, output: str) -> None:
 
 @host.command()
 @host_argument
-@click.option(
-    "--cluster",
-    type=click.Choice(["remove", "keep"]),
-    help="For cluster members. remove: also from the cluster and the inventory. keep: only from provd.",
-)
-@click.option("--wipe", is_flag=True, help="With --cluster remove: also erase its disks.")
-@password_option
-@wait_option
-@yes_option
-@output_option
-@click.pass_obj
-def remove(
-    client: Client,
-    host: str,
-    cluster: str | None,
-    wipe: bool,
-    password: str | None,
-    waits: bool,
-    yes: bool,
-    output: str,
-) -> None:
-    """Remove a host from provd."""
-    found = client.host(host)
-    where = "provd, the cluster and the inventory" if cluster == "remove" else "provd"
-    known = client.get(f"/api/hosts/{found['id']}/wipe")["disks"] if wipe else []
-    disks = ", ".join(map(described, known)) or "the disks that you select when it has reported them"
-    erasure = f", and erase {disks}" if wipe else ""
-    saved = "" if yes else deleted_files(client, found)
-    confirm(f"{saved}Remove {found['hostname']} from {where}{erasure}?", yes)
-    body = {"cluster_password": password} if password else None
-    query = {"cluster": cluster, "wipe": found["hostname"] if wipe else None}
-    operation = client.request("DELETE", f"/api/hosts/{found['id']}", body, **query)
-    if operation is not None:
-        finish(client, operation, waits, output)
-    else:
-        click.echo(f"Removed {found['hostname']}", err=True)
-
-
-@host.command()
-@host_argument
 @click.argument("reason")
 @click.pass_obj
 def protect(client: Client, host: str, reason: str) -> None:
@@ -446,3 +406,6 @@ def preflight(
 
 def styled_state(state: str) -> str:
     return click.style(state, fg=STATE_COLOURS.get(state, "cyan"))
+
+
+host.add_command(remove)

@@ -8,6 +8,7 @@ from attrs import evolve, frozen
 
 from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Node
+from provd.domain.cluster.guest_tasks import GuestOrders
 from provd.domain.cluster.replacement import Replacement
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.errors import Reason
@@ -43,6 +44,8 @@ class Kind(StrEnum):
     """Empties a member for work on its hardware."""
     RETURN = "return"
     """Ends that maintenance."""
+    GUESTS = "guests"
+    """Starts or restores guests of a member that has died."""
 
 
 @frozen(kw_only=True)
@@ -150,6 +153,13 @@ TRAITS: Mapping[Kind, Traits] = {
         again="leftovers",
         again_label="See what is left",
     ),
+    Kind.GUESTS: Traits(
+        done="Guests of {host} were recovered",
+        running="provd starts or restores the guests that you have chosen. It overwrites no disk.",
+        stopped="The page of {host} lists the guests that still need attention.",
+        again="guest-tasks",
+        again_label="See its guests",
+    ),
 }
 
 BUILDS = frozenset(kind for kind, traits in TRAITS.items() if State.JOINING in traits.states)
@@ -210,6 +220,7 @@ class OperationOptions:
     """Of that member, if it has the MAC address of the host."""
     safeguards: Safeguards = Safeguards()
     replacement: Replacement | None = None
+    guest_orders: GuestOrders | None = None
     qdevice: bool = False
     """The cluster has one."""
     replication: bool = False

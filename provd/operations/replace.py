@@ -118,7 +118,7 @@ def _new_machine(facts: ReplacementFacts) -> NewMachine | None:
 
 def _restores(facts: ReplacementFacts) -> Sequence[GuestRestore]:
     """Raises `Invalid` for a guest that provd cannot restore."""
-    fates = {} if isinstance(facts.guests, str) else {one.vmid: one for one in facts.guests}
+    fates = {} if isinstance(facts.guests, str) else {one.guest.vmid: one for one in facts.guests}
     found = []
     for vmid in dict.fromkeys(facts.request.restore_guests):
         if (guest := fates.get(vmid)) is None:

@@ -16,6 +16,7 @@ STATES: dict[str, str] = {
 KINDS: dict[str, str] = {
     Kind.REJOIN: "join",
     Kind.DECOMMISSION: "removal",
+    Kind.GUESTS: "guest recovery",
     Kind.PROFILE: "profile update",
     Kind.RETURN: "end of maintenance",
     Kind.WIPE: "disk erasure",

@@ -7,6 +7,7 @@ import { wireForm } from "../common/forms.js";
 import { wireMenus } from "../common/menu.js";
 import { follow } from "../events/live.js";
 import { wireLeftovers } from "../operations/leftovers.js";
+import { wireGuestTasks } from "./guest-tasks.js";
 import { wireRebuild } from "./rebuild.js";
 import { wireEdit } from "./edit.js";
 import { wireRemove } from "./remove.js";
@@ -141,6 +142,7 @@ main.addEventListener("click", async ({ target }) => {
 });
 
 wireLeftovers();
+wireGuestTasks();
 
 wireForm("profile-form", async () => {
   const operation = await post(`/api/hosts/${id}/apply-profile`, {});

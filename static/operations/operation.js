@@ -2,6 +2,7 @@
 
 import { post } from "../common/api.js";
 import { selected, wireForm } from "../common/forms.js";
+import { wireGuestTasks } from "../hosts/guest-tasks.js";
 import { wireLeftovers } from "./leftovers.js";
 import { announcement } from "./lines.js";
 import { follow } from "../events/live.js";
@@ -54,6 +55,7 @@ document.addEventListener("visibilitychange", () => {
 // --- actions ---
 
 wireLeftovers();
+wireGuestTasks();
 wireForm("cancel-form", async () => {
   await post(`/api/operations/${id}/cancel`, {});
   byId("cancel-dialog")?.close();

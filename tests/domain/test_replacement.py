@@ -1,23 +1,15 @@
-"""Which card takes which old name, what becomes of each guest, and which disk a replacement may erase."""
-
-from datetime import UTC, datetime, timedelta
+"""Which card takes which old name, and which disk a replacement may erase."""
 
 import pytest
+from attrs import evolve
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from provd.domain.cluster.fates import Backup, Fate, GuestRemains, Place, Replica, fate_of
 from provd.domain.cluster.replacement import check_cards, propose_cards
 from provd.domain.disks.selection import DiskList, DiskSelection
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
 from provd.domain.machines.hardware import Disk, Link
-
-NOW = datetime(2026, 3, 1, tzinfo=UTC)
-BACKUP, REPLICA = (
-    Backup("nas:backup/a", NOW - timedelta(days=3)),
-    Replica("pve2", NOW - timedelta(minutes=12)),
-)
 
 
 def mac(number):
@@ -71,43 +63,6 @@ def test_a_mapping_that_cannot_work_is_refused(mapping, problem):
         check_cards({name: mac(one) for name, one in mapping.items()}, cards(a=1, b=2), cards(x=11, y=12))
 
 
-@pytest.mark.parametrize(
-    ("places", "more", "fate", "words", "restorable"),
-    [
-        ("SHARED", {}, Fate.SHARED, "shared storage", False),
-        ("SHARED DATA_DISK", {"backup": BACKUP}, Fate.KEPT_DISK, "data disk", False),
-        ("SYSTEM_DISK", {"backup": BACKUP}, Fate.BACKUP, "3 days old", True),
-        ("SYSTEM_DISK SHARED", {"backup": BACKUP}, Fate.BACKUP, "in Proxmox VE", False),
-        ("MISSING_DISK", {"backup": BACKUP}, Fate.BACKUP, "not moved along", False),
-        ("SYSTEM_DISK", {"backup": BACKUP, "replica": REPLICA}, Fate.REPLICA, "12 min old", False),
-        ("SYSTEM_DISK", {}, Fate.LOST, "no replica", False),
-        ("SYSTEM_DISK", {"unsearched": ["nas"]}, Fate.UNKNOWN, "copy on nas", False),
-        ("UNKNOWN", {}, Fate.UNKNOWN, "does not know", False),
-        ("SYSTEM_DISK", {"moved_to": "pve1"}, Fate.MOVED, "on pve1", False),
-        ("SHARED", {"moved_to": "pve1", "ha_state": "started", "runs": True}, Fate.RECOVERED, "runs", False),
-        (
-            "SYSTEM_DISK",
-            {"moved_to": "pve1", "ha_state": "error"},
-            Fate.LOST,
-            "only its configuration",
-            False,
-        ),
-        (
-            "SYSTEM_DISK",
-            {"moved_to": "pve1", "ha_state": "error", "backup": BACKUP},
-            Fate.BACKUP,
-            "pve1",
-            False,
-        ),
-    ],
-)
-def test_the_fate_of_a_guest(places, more, fate, words, restorable):
-    disks = {f"scsi{number}": Place[name] for number, name in enumerate(places.split())}
-    found = fate_of(GuestRemains(vmid=100, kind="qemu", places=disks, **more), NOW)
-    assert (found.fate, found.backup is not None) == (fate, restorable)
-    assert words in found.message
-
-
 @pytest.mark.parametrize(("contents", "asks"), [((), False), (("ZFS pool tank",), True), (None, True)])
 @pytest.mark.parametrize("name", ["/dev/sda", "WD1234"])
 def test_after_a_change_of_hardware_only_a_blank_disk_is_erased_without_a_question(name, contents, asks):
@@ -119,3 +74,42 @@ def test_after_a_change_of_hardware_only_a_blank_disk_is_erased_without_a_questi
     assert (bool(selection.question), selection.erased) == (asks, () if asks else disks[:1])
     if asks:
         assert selection.decided(["S1234"]).erased == disks[1:]
+
+
+def blank(letter, **more):
+    return Disk(
+        **{"device": f"/dev/sd{letter}", "serial": f"NEW{letter}", "size": 100, "contents": ()} | more
+    )
+
+
+@pytest.mark.parametrize(
+    ("names", "disks", "erased"),
+    [
+        (["DEAD1"], [blank("a")], ["NEWa"]),
+        (["/dev/sda"], [blank("a", contents=("ZFS pool tank",)), blank("b")], ["NEWb"]),
+        (["DEAD1"], [blank("a"), blank("b")], []),
+        (["/dev/sda"], [blank("a", usb=True), blank("b")], ["NEWb"]),
+        (["/dev/sda"], [blank("a", usb=True)], []),
+        (["DEAD1"], [blank("a", size=0)], []),
+        (["DEAD1"], [blank("a", device="/dev/mmcblk0")], []),
+        (["DEAD1"], [blank("a", contents=None)], []),
+        (["/dev/sda"], [blank("a", serial="RAW1234")], []),
+        (["/dev/sda"], [blank("a", serial="RAW1234"), blank("b")], ["NEWb"]),
+        (["DEAD1", "DEAD2"], [blank("a"), blank("b")], ["NEWa", "NEWb"]),
+        (["DEAD1", "DEAD2"], [blank("a"), blank("b", size=400)], []),
+        (["DEAD1", "NEWb"], [blank("a"), blank("b", contents=("ZFS pool rpool",))], []),
+    ],
+)
+def test_the_only_blank_disks_need_no_question_and_are_remembered(names, disks, erased):
+    before = DiskSelection(names=tuple(names), only_blank=True, takes_blank=True, spared=("RAW1234",))
+    found = DiskList(tuple(disks), "boot")
+    after = before.after_list(found)
+    assert (bool(after.question), [one.serial for one in after.erased]) == (not erased, erased)
+    assert after.new_names == tuple(erased)
+    assert evolve(before, spared=None).after_list(found).question
+
+
+def test_a_disk_is_remembered_if_an_operator_has_chosen_it_and_not_if_its_name_fits():
+    found = DiskList((blank("a"), blank("b")), "boot")
+    assert DiskSelection(names=("DEAD1",)).after_list(found).decided(["NEWb"]).new_names == ("NEWb",)
+    assert DiskSelection(names=("/dev/sda",), only_blank=True).after_list(found).new_names == ()

@@ -5,10 +5,9 @@ from attrs import evolve
 
 from preflight.test_checks import GOOD, SURVEY, cluster, host
 from provd.cluster.replace.remains import StorageDefinition
-from provd.cluster.status.guest_config import Volume
 from provd.cluster.status.machine import Machine
 from provd.domain.cluster.cluster import HaService
-from provd.domain.cluster.fates import Place
+from provd.domain.cluster.fates import GuestRemains, Place, VolumeFate, fate_of
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.hosts import Mac
 from provd.domain.machines.hardware import Disk
@@ -16,8 +15,8 @@ from provd.domain.machines.identity import Identity
 from provd.domain.machines.power import PowerState
 from provd.preflight.replacement import checks
 from provd.preflight.replacement.facts import Candidate, ReplacementFacts, ReplaceRequest
-from provd.preflight.replacement.guests import Places
 from provd.preflight.replacement.old_machine import SignsOfLife
+from provd.preflight.replacement.places import DeadNode
 from provd.profile.restore import network
 from provd.profile.restore.archive import Entry
 from provd.profile.restore.changes import with_machine
@@ -112,7 +111,6 @@ def test_checks(check, facts, expected):
 @pytest.mark.parametrize(
     ("storage", "new_disks", "place"),
     [
-        ({"type": "nfs", "shared": 1}, (), Place.SHARED),
         ({"type": "lvmthin", "vgname": "pve"}, None, Place.SYSTEM_DISK),
         ({"type": "zfspool", "pool": "fast/guests"}, None, Place.SYSTEM_DISK),
         ({"type": "zfspool", "pool": "tank/guests"}, None, Place.DATA_DISK),
@@ -128,8 +126,24 @@ def test_checks(check, facts, expected):
     ],
 )
 def test_the_place_of_a_storage(storage, new_disks, place):
-    places = Places({"it": StorageDefinition(storage="it", **storage)}, OLD, new_disks)
-    assert places.of(Volume("scsi0", "it:vm-100-disk-0", 0, False)) is place
+    assert DeadNode(OLD, new_disks).place_of_storage(StorageDefinition(storage="it", **storage)) is place
+
+
+@pytest.mark.parametrize(
+    ("old", "device", "spared"),
+    [
+        (OLD, "/dev/disk/by-id/ata-WD_RAW1-part2", ("TANK1234", "/dev/disk/by-id/ata-WD_RAW1")),
+        (OLD, "/dev/sda", ("TANK1234",)),
+        (None, "/dev/sda", None),
+        (with_machine(OLD, Machine(Identity(disks=(SYSTEM, Disk(device="/dev/sda"))), {})), "nas:a", None),
+    ],
+)
+def test_disks_of_the_old_system_and_of_its_guests_are_spared(old, device, spared):
+    guest = GuestRemains(
+        vmid=100, kind="qemu", node="pve3", volumes=[VolumeFate("scsi1", device, Place.UNKNOWN)]
+    )
+    facts = evolve(dead(), old=old, guests=[fate_of(guest, SURVEY.at)])
+    assert facts.disk_selection.spared == spared
 
 
 def test_old_names_move_to_the_cards_of_another_machine():

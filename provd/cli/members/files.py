@@ -91,17 +91,6 @@ def files(
         show(found)
 
 
-def deleted_files(client: Client, host: Json) -> str:
-    """What goes with a host that is removed, as sentences before the question."""
-    saved = client.get(f"/api/hosts/{host['id']}/snapshots")
-    if saved["archives"]:
-        return (
-            "provd deletes its snapshots and the archives of its rebuilds, which may have the only copy of "
-            f"files of the old system: see `provd host files {host['hostname']}`. "
-        )
-    return "provd deletes its snapshots, which a replacement needs. " if saved["snapshots"] else ""
-
-
 def _origin(source: Json) -> str:
     return f"{source['name']} of {minute(source['taken_at'])}"
 

@@ -7,6 +7,7 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked
 from provd.cli.members.forecast import untested_option
+from provd.cli.members.guests import guests
 from provd.cli.operations import finish
 from provd.cli.output import (
     confirm,
@@ -49,7 +50,7 @@ def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple
     "disks",
     multiple=True,
     metavar="SERIAL",
-    help="Install on this disk. Can be repeated. Default: the configured one if blank, else provd asks.",
+    help="Install on this disk. Can be repeated. Default: the only blank one, else provd asks.",
 )
 @click.option("--old-system-is-off", is_flag=True, help="Your word that the old system is off and stays off.")
 @click.option("--lower-expected-votes", is_flag=True, help="Give quorum back to the other one of two nodes.")
@@ -59,7 +60,7 @@ def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple
     type=int,
     multiple=True,
     metavar="VMID",
-    help="Restore this guest from its newest backup. Can be repeated.",
+    help="Restore this guest from its newest verified backup. Can be repeated.",
 )
 @click.option("--snapshot", type=int, metavar="ID", help="The snapshot to restore. Default: the newest.")
 @click.option(
@@ -136,17 +137,17 @@ def _ask(report: Json, body: Json) -> Json:
 
 def _print_plan(report: Json, *, err: bool) -> None:
     cards = [f"{one['name']} (was {one['old_mac']}): {one['mac'] or 'no card'}" for one in report["cards"]]
-    guests = [
+    fates = [
         f"{one['vmid']} {one['name']}".rstrip()
         + f": {one['message']}"
         + (f" --restore-guest {one['vmid']} restores it." if one["backup"] else "")
         for one in report["guests"]
     ]
     disks = list(report["new_disks"].values())
-    for title, lines in (("Network cards", cards), ("Disks of the new machine", disks), ("Guests", guests)):
+    for title, lines in (("Network cards", cards), ("Disks of the new machine", disks), ("Guests", fates)):
         if lines:
             click.secho(f"{title}:", bold=True, err=err)
             click.echo("\n".join(f"  {line}" for line in lines), err=err)
 
 
-COMMANDS = (replace,)
+COMMANDS = (replace, guests)

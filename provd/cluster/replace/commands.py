@@ -4,7 +4,9 @@ This module only builds the commands. All of them can be repeated.
 """
 
 from collections.abc import Iterable
+from importlib.resources import files
 
+from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.ssh.shell import shell
 
 # On a member. A key is found by its content too, because its comment can be anything. Proxmox VE reuses the
@@ -26,18 +28,17 @@ grep -qi " name: $name\\$" "$pve/corosync.conf" || rm -f "$pve/nodes/$name"/pve-
 _ROOT_KEY = 'cut -d " " -f 2 "${PROVD_ROOT:-}/root/.ssh/id_rsa.pub"'
 
 # On a member. `pveceph mon destroy` works only on the monitor's own node, and `create` refuses a name or an
-# address that ceph.conf still has (pve-manager 9.2, API2/Ceph/MON.pm and MDS.pm).
+# address that ceph.conf still has (pve-manager 9.2, API2/Ceph/MON.pm and MDS.pm). Only the monitor map has
+# all addresses of a monitor, so that changes last.
 _FORGET_CEPH = r"""
 conf="${PROVD_ROOT:-}/etc/pve/ceph.conf"
 [ -e "$conf" ] || exit 0
 export CEPH_CONF="$conf"
-for daemon; do
-    case "$daemon" in
-        mon.*) timeout 60 ceph mon remove "${daemon#*.}" >&2 || exit;;
-        *) timeout 60 ceph auth rm "$daemon" >&2 || exit;;
-    esac
-done
-awk -v daemons=" $* " '
+map="$(timeout 60 ceph mon dump)" || exit
+addresses="$(printf '%s\n' "$map" | awk -v daemons=" $* " 'index(daemons, " " $NF " ") { print $2 }' |
+    tr , '\n' | sed -E 's/^\[?(v[12]:)?\[?//; s/\]?:[0-9]+\/[0-9]+\]?$//' | tr '\n' ' ')"
+awk -v daemons=" $* " -v addresses="$addresses" '
+    BEGIN { split(addresses, list, " "); for (i in list) gone[list[i]] }
     /^[ \t]*\[.*\][ \t]*$/ { name = $0; gsub(/[][ \t]/, "", name); old = index(daemons, " " name " ") }
     NR == FNR { if (old && /^[ \t]*(public|mon)[_ ]addr/) { sub(/.*= */, ""); gone[$1] }; next }
     old { next }
@@ -52,7 +53,14 @@ awk -v daemons=" $* " '
             if (keep) $0 = $0 " " word
         }
     }
-    { print }' "$conf" "$conf" >"$conf.provd-new" && cat "$conf.provd-new" >"$conf" && rm "$conf.provd-new"
+    { print }' "$conf" "$conf" >"$conf.provd-new" && cat "$conf.provd-new" >"$conf" || exit
+rm "$conf.provd-new"
+for daemon; do
+    case "$daemon" in
+        mon.*) timeout 60 ceph mon remove "${daemon#*.}" >&2 || exit;;
+        *) timeout 60 ceph auth rm "$daemon" >&2 || exit;;
+    esac
+done
 """
 
 # On the new node. Without --force, Proxmox VE never frees or overwrites a disk. It needs an unused ID then,
@@ -91,6 +99,8 @@ echo "$said" | tail -n 3
 exit 1
 """
 
+_TAKE_OVER = files(__package__).joinpath("take_over.sh").read_text()
+
 
 def revoke_command(node: str, root_keys: Iterable[str]) -> str:
     """Make the root SSH keys and the TLS key of a dead node worthless. Without `node`, only `root_keys`."""
@@ -115,3 +125,9 @@ def settle_command(kind: str, vmid: int) -> str:
 def restore_command(kind: str, vmid: int, backup: str, storage: str, checksum: str) -> str:
     """`checksum` is of the configuration whose disks were found missing. `storage` is for a container."""
     return shell(_RESTORE, kind, str(vmid), backup, storage, checksum)
+
+
+def take_over_command(guest: StoredGuest, detached: Iterable[str]) -> str:
+    """For the member that has its replica. `detached` are the keys of the volumes that the replica lacks."""
+    directory = "lxc" if guest.kind == "lxc" else "qemu-server"
+    return shell(_TAKE_OVER, directory, str(guest.vmid), guest.node, guest.checksum, *detached)

@@ -7,7 +7,7 @@ with another file drops out then. So the files are exchanged only after each mem
 import re
 import secrets
 from base64 import b64encode
-from collections.abc import Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import AsyncExitStack
 
 import trio
@@ -40,6 +40,7 @@ rm -f "$key.provd-new"
 [ ! -e "$key.provd-old" ] || [ "$key.provd-old" -ef "$key" ] || mv -f "$key.provd-old" "$key" || exit
 rm -f "$key.provd-old"
 """
+_DISCARD = f'{_KEY}rm -f "$key.provd-new"\n'
 _FINISH = f'{_KEY}rm -f "$key.provd-old"\n'
 _RELOAD = "corosync-cfgtool -R >&2"
 
@@ -55,8 +56,13 @@ mv -f "$conf.provd-new" "$conf" && mv -f "$key.provd-new" "$key" && systemctl re
 """
 
 
-async def renew_key(admin: ClusterAdmin, members: Sequence[str]) -> None:
-    """`members` are all that are online. The caller holds the membership lock. Raises `ClusterFailed`."""
+async def renew_key(
+    admin: ClusterAdmin, members: Sequence[str], last_look: Callable[[], Awaitable[str]]
+) -> None:
+    """`members` are all that are online. The caller holds the membership lock. Raises `ClusterFailed`.
+
+    The logins can take a minute, so `last_look` follows them. It returns why the key must stay.
+    """
     line = b64encode(secrets.token_bytes(KEY_BYTES)) + b"\n"
     async with AsyncExitStack() as stack:
         sessions: dict[str, Session] = {}
@@ -69,6 +75,9 @@ async def renew_key(admin: ClusterAdmin, members: Sequence[str]) -> None:
                 await _run(name, sessions[name], _RECEIVE, line)
         if preparing.cancelled_caught:
             raise ClusterFailed(f"the members did not get a new corosync key within {PREPARE_SECONDS:.0f} s")
+        if obstacle := await last_look():
+            await _on_all(sessions, _DISCARD)
+            raise ClusterFailed(obstacle)
         await _switch(sessions)
 
 

@@ -1,16 +1,16 @@
-"""Reads what the cluster has of a dead node's guests: configurations, disks, backups and replicas."""
+"""Reads what the cluster has of a dead node's guests: configurations, disks and replicas."""
 
 import json
 import re
-from collections.abc import Awaitable, Callable, Collection, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
+from importlib.resources import files
 
 from attrs import frozen
 
 from provd.cluster.api.responses import parse, rows
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.guest_config import GuestConfig, Volume
-from provd.domain.cluster.fates import Backup
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.ssh import Completed
@@ -45,12 +45,9 @@ exit 1
 
 _STORAGES = "pvesh get /storage --output-format json"
 
-# A backup server can have thousands of entries. The keys of each one are sorted.
-_CONTENT = r"""
-path="/nodes/$(hostname)/storage/$1/content"
-shift
-listed="$(timeout 40 pvesh get "$path" "$@" --output-format json)" || exit
-printf '%s\n' "$listed" | grep -oE '"ctime":"?[0-9]+|"volid":"[^"]+' || :
+_VOLUMES = r"""
+listed="$(timeout 40 pvesh get "/nodes/$(hostname)/storage/$1/content" --output-format json)" || exit
+printf '%s\n' "$listed" | grep -oE '"volid":"[^"]+' | grep -v :backup/ || :
 """
 
 _REPLICAS = """\
@@ -58,7 +55,11 @@ listed="$(zfs list -H -t snapshot -o name)" || exit
 printf '%s\\n' "$listed" | grep -F @__replicate_ || :
 """
 
-_BACKUP = re.compile(r"[^:]+:backup/(?:vzdump-(qemu|lxc)-([0-9]{1,9})-|(vm|ct)/([0-9]{1,9})/)")
+_ABSENT = files(__package__).joinpath("absent.sh").read_text()
+_DIRECTORY = files(__package__).joinpath("directory.sh").read_text()
+_REMOTE = re.compile(
+    r"type (nfs4?|cifs|smb3|ceph|gfs2|ocfs2|lustre|beegfs|fuse\.(ceph-fuse|glusterfs|mfs))\n"
+)
 
 
 @frozen(kw_only=True)
@@ -78,6 +79,12 @@ class StoredGuest:
         """Without CDs and unused disks. Proxmox VE creates a cloud-init disk again."""
         return [one for one in self.config.volumes() if not one.key.startswith("unused") and not one.is_cdrom]
 
+    def has_system_in(self, keys: Collection[str]) -> bool:
+        """Whether a copy of these volumes is of any use. Firmware settings alone are not."""
+        if self.kind == "lxc":
+            return "rootfs" in keys
+        return any(one.key in keys for one in self.disks if not one.key.startswith(("efidisk", "tpmstate")))
+
 
 @frozen(kw_only=True)
 class StorageDefinition:
@@ -89,11 +96,37 @@ class StorageDefinition:
     vgname: str = ""
     pool: str = ""
     path: str = ""
+    nodes: str = ""
+    server: str = ""
+    portal: str = ""
+
+    @property
+    def is_shared(self) -> bool:
+        return bool(self.shared) and self.type != "zfspool"
+
+    @property
+    def is_directory(self) -> bool:
+        return self.type in ("dir", "btrfs")
+
+    @property
+    def is_only_marked(self) -> bool:
+        """Whether `shared` is the word of an operator, and does not follow from the type."""
+        return self.is_directory or bool(self.vgname)
+
+    def is_on(self, node: str) -> bool:
+        return not self.nodes or node.lower() in self.nodes.lower().split(",")
+
+
+@frozen
+class Directory:
+    is_remote: bool
+    """Its file system is one that several nodes can mount."""
+    is_empty: bool
 
 
 async def read_guests(run: Run, node: str, others: Collection[int] = ()) -> Sequence[StoredGuest]:
     """All functions raise `ClusterFailed`."""
-    output = await _output(run, shell(_GUESTS, node, *map(str, others)))
+    output = await output_of(run, shell(_GUESTS, node, *map(str, others)))
     found = re.findall(r"(?m)^([^/\n]+)/([\w-]+)/([0-9]{1,9})\.conf (\d+ \d+) (.*)$", output)
     guests = [
         StoredGuest(
@@ -110,7 +143,7 @@ async def read_guests(run: Run, node: str, others: Collection[int] = ()) -> Sequ
 
 async def read_storages(run: Run) -> Mapping[str, StorageDefinition]:
     try:
-        data = json.loads(await _output(run, shell(_STORAGES)))
+        data = json.loads(await output_of(run, shell(_STORAGES)))
     except ValueError as exc:
         raise ClusterFailed("the list of storages is not valid") from exc
     found = (parse(StorageDefinition, row, "/storage") for row in rows(data, "/storage"))
@@ -119,32 +152,49 @@ async def read_storages(run: Run) -> Mapping[str, StorageDefinition]:
 
 async def read_volumes(run: Run, storage: str) -> frozenset[str]:
     """Of the node on which it runs. A linked clone also counts under its own name."""
-    listed = re.findall(r'"volid":"(.*)', await _output(run, shell(_CONTENT, storage)))
+    listed = re.findall(r'"volid":"(.*)', await output_of(run, shell(_VOLUMES, storage)))
     return frozenset(listed) | {re.sub(r":.*/(?=(vm|subvol)-)", ":", one) for one in listed}
 
 
-async def read_backups(run: Run, storage: str) -> Mapping[tuple[str, int], Backup]:
-    """The newest one of each guest, by its kind and ID."""
-    output = await _output(run, shell(_CONTENT, storage, "--content", "backup"))
-    listed = re.findall(r'"ctime":"?([0-9]{1,10})\n"volid":"(.*)', output)
-    found = {}
-    for seconds, volume in sorted(listed, key=lambda one: int(one[0])):
-        if name := _BACKUP.match(volume):
-            kind = "qemu" if (name[1] or name[3]) in ("qemu", "vm") else "lxc"
-            found[kind, int(name[2] or name[4])] = Backup(volume, datetime.fromtimestamp(int(seconds), UTC))
-    return found
+async def read_directory(run: Run, path: str) -> Directory:
+    said = await output_of(run, shell(_DIRECTORY, path))
+    return Directory(_REMOTE.match(said) is not None, said.endswith("\nempty\n"))
+
+
+def needed_paths(guest: StoredGuest) -> Iterator[tuple[str, str]]:
+    """Each path on the node with its name for people. A container would start on a share that is missing."""
+    needs = guest.config.needs(0)
+    yield from ((f"/sys/class/net/{name}", f"the bridge {name}") for name in sorted(needs.bridges))
+    mounts = {one.name for one in guest.disks if one.name.startswith("/")}
+    yield from ((path, path) for path in sorted(mounts | needs.paths - needs.optional_paths))
+
+
+def absent_command(paths: Iterable[str]) -> str:
+    """Print those that are missing or not mounted. If the command fails, none counts as present."""
+    return shell(_ABSENT, *paths)
+
+
+async def read_absent(run: Run, paths: Iterable[str]) -> Sequence[str]:
+    return (await output_of(run, absent_command(paths))).splitlines()
+
+
+async def is_running(run: Run, kind: str, vmid: int) -> bool:
+    """On the guest's node."""
+    return "status: running" in await output_of(run, guest_command(kind, "status", vmid))
+
+
+def guest_command(kind: str, verb: str, vmid: int) -> str:
+    return shell('"$@"', "pct" if kind == "lxc" else "qm", verb, str(vmid))
 
 
 async def read_replicas(run: Run) -> Mapping[str, datetime]:
-    """When each volume last arrived on the node on which it runs, by names like `vm-100-disk-0`."""
-    listed = re.findall(
-        r"([^/\n]+)@__replicate_[0-9-]+_([0-9]{1,10})__", await _output(run, shell(_REPLICAS))
-    )
+    """When each volume last arrived on the node on which it runs, by the name of its dataset."""
+    listed = re.findall(r"(.+)@__replicate_[0-9-]+_([0-9]{1,10})__", await output_of(run, shell(_REPLICAS)))
     listed.sort(key=lambda one: int(one[1]))
     return {volume: datetime.fromtimestamp(int(seconds), UTC) for volume, seconds in listed}
 
 
-async def _output(run: Run, command: str) -> str:
+async def output_of(run: Run, command: str) -> str:
     done = await run(command)
     if done.exit_status != 0:
         raise ClusterFailed(one_line(done.stderr.strip()) or f"exit status {done.exit_status}")

@@ -27,6 +27,10 @@ _COMMON = re.compile(
 )
 
 
+def is_true(value: str | None) -> bool:
+    return (value or "").lower() in ("1", "yes", "on", "true")
+
+
 @frozen
 class Volume:
     key: str
@@ -37,6 +41,8 @@ class Volume:
     replicate: bool = True
     """A replication job of the guest includes it, if it is on ZFS."""
     is_cdrom: bool = False
+    backup: bool = False
+    """It has `backup=1`, without which a backup leaves a mount point out."""
 
     @property
     def storage(self) -> str:
@@ -116,6 +122,17 @@ class GuestConfig:
         pattern = r"=((?:[0-9a-f]{2}:){5}[0-9a-f]{2})(?:,|$)|\bip6?=([0-9a-f.:]+)/"
         return frozenset(mac or ip for card in cards for mac, ip in re.findall(pattern, card.lower()))
 
+    @property
+    def marks(self) -> tuple[set[str], ...]:
+        """What tells it from other guests with its ID, the strongest first: UUID, creation, cards, name."""
+        values = (
+            self._options("smbios1").get("uuid", "").lower(),
+            self._options("meta").get("ctime", ""),
+            " ".join(one for one in self.addresses if re.fullmatch(r"(..:){5}..", one)),
+            self.settings.get("name") or self.settings.get("hostname", ""),
+        )
+        return tuple(set(one.split()) for one in values)
+
     def _volumes(self, keys: Iterable[str]) -> Iterator[Volume]:
         for key in keys:
             options = self._options(key, "volume")
@@ -127,6 +144,7 @@ class GuestConfig:
                 options.get("shared") == "1",
                 options.get("replicate") not in ("0", "no", "off", "false"),
                 options.get("media") == "cdrom",
+                is_true(options.get("backup")),
             )
 
     @property

@@ -1,8 +1,8 @@
-"""What has become of each guest of a dead member."""
+"""What has become of each guest of a dead member, volume by volume."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from datetime import datetime
-from enum import Enum, StrEnum, auto
+from enum import StrEnum
 
 from attrs import frozen
 
@@ -24,27 +24,73 @@ class Fate(StrEnum):
     LOST = "lost"
 
 
-class Place(Enum):
-    """Where a disk of a guest is."""
+class Place(StrEnum):
+    """Where a volume of a guest is."""
 
-    SHARED = auto()
-    DATA_DISK = auto()
-    SYSTEM_DISK = auto()
-    MISSING_DISK = auto()
+    SHARED = "shared"
+    """A running member has found it on shared storage."""
+    PRESENT = "present"
+    """The running member that has the guest has found it."""
+    DATA_DISK = "data_disk"
+    """A data disk of the dead member."""
+    SYSTEM_DISK = "system_disk"
+    MISSING_DISK = "missing_disk"
     """A data disk that the new machine does not have."""
-    UNKNOWN = auto()
+    ABSENT = "absent"
+    """Its storage answers, and does not have it."""
+    UNREACHABLE = "unreachable"
+    """No running member could look into its shared storage."""
+    UNKNOWN = "unknown"
+
+
+GONE = frozenset({Place.SYSTEM_DISK, Place.ABSENT})
+
+_WHERE = {
+    Place.SHARED: "is on shared storage",
+    Place.PRESENT: "was found",
+    Place.DATA_DISK: "is on a data disk",
+    Place.SYSTEM_DISK: "is on the old system disk",
+    Place.MISSING_DISK: "is on a disk that has not moved along",
+    Place.ABSENT: "is not on its storage",
+    Place.UNREACHABLE: "could not be verified",
+    Place.UNKNOWN: "could not be located",
+}
+
+
+@frozen
+class VolumeFate:
+    key: str
+    """Like `scsi0`."""
+    name: str
+    """`storage:volume`, or the path of a device or bind mount."""
+    place: Place
+    note: str = ""
+
+    @property
+    def is_path(self) -> bool:
+        return self.name.startswith("/")
+
+    @property
+    def is_found(self) -> bool:
+        return self.place in (Place.SHARED, Place.PRESENT)
+
+    def __str__(self) -> str:
+        return f"{self.key} {_WHERE[self.place]}" + (f" ({self.note})" if self.note else "")
 
 
 @frozen
 class Backup:
     volume: str
     at: datetime
+    holds: frozenset[str]
+    """The keys of the volumes whose data it has."""
 
 
 @frozen
 class Replica:
     node: str
     at: datetime
+    holds: frozenset[str]
 
 
 @frozen(kw_only=True)
@@ -53,88 +99,158 @@ class GuestRemains:
     kind: str
     """`qemu` or `lxc`."""
     name: str = ""
-    places: Mapping[str, Place]
-    """By the key of each disk, like `scsi0`."""
-    moved_to: str = ""
-    """The member that has its configuration now, if that is not the dead one."""
+    node: str
+    """The member that has its configuration."""
+    is_node_online: bool = False
+    has_moved: bool = False
+    """`node` is not the member that has died."""
+    volumes: Sequence[VolumeFate]
     runs: bool = False
+    is_template: bool = False
+    is_unfinished: bool = False
+    """A restore runs, or was interrupted."""
     ha_state: str = ""
     """Empty: it is no HA service."""
     replica: Replica | None = None
     backup: Backup | None = None
+    """The newest one that is sound and belongs to this guest."""
+    passed_over: Sequence[str] = ()
+    """Newer backups with its ID, each with the reason."""
     unsearched: Sequence[str] = ()
     """Storages and members on which provd could not look for a copy."""
+    restore_obstacle: str = ""
+    """Why Proxmox VE would refuse to restore `backup`, as a sentence."""
+
+    @property
+    def is_whole(self) -> bool:
+        return not self.is_unfinished and all(one.is_found for one in self.volumes)
+
+    @property
+    def replica_lacks(self) -> tuple[str, ...]:
+        holds = self.replica.holds if self.replica is not None else frozenset()
+        return tuple(
+            one.key for one in self.volumes if one.key not in holds and one.place is not Place.SHARED
+        )
+
+    @property
+    def backup_lacks(self) -> tuple[str, ...]:
+        """A restored container keeps its bind mounts, so they only count if their data is gone."""
+        holds = self.backup.holds if self.backup is not None else frozenset()
+        kept = [one for one in self.volumes if self.kind == "lxc" and one.is_path and one.place not in GONE]
+        return tuple(one.key for one in self.volumes if one.key not in holds and one not in kept)
 
 
 @frozen(kw_only=True)
 class GuestFate:
-    vmid: int
-    kind: str
-    name: str
+    guest: GuestRemains
     fate: Fate
     message: str
     backup: Backup | None = None
     """The one that provd can restore."""
-
-    @property
-    def label(self) -> str:
-        return f"{self.vmid} {self.name}".rstrip()
-
-
-_GONE = {
-    Place.SYSTEM_DISK: "on the old system disk",
-    Place.MISSING_DISK: "on a disk that has not moved along",
-}
+    replica: Replica | None = None
+    """The one from which provd can start it."""
 
 
 def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
-    fate, message = _elsewhere(guest) or _by_disks(guest, at)
-    all_gone = set(guest.places.values()) == {Place.SYSTEM_DISK}
-    can_restore = fate is Fate.BACKUP and all_gone and not guest.moved_to
-    if fate is Fate.BACKUP and not can_restore:
-        message += " Restore it in Proxmox VE, where you can choose its disks and storage."
-    if guest.moved_to and fate not in (Fate.RECOVERED, Fate.MOVED):
-        message = f"HA has moved only its configuration to {guest.moved_to}. {message}"
+    if guest.is_unfinished:
+        return GuestFate(guest=guest, fate=Fate.UNKNOWN, message="A restore runs, or was interrupted.")
+    if guest.is_whole or (guest.has_moved and guest.runs):
+        fate, message = _intact(guest)
+        notes = "".join(f" {one}." for one in guest.volumes if one.note)
+        return GuestFate(guest=guest, fate=fate, message=message + notes)
+    fate = _by_copies(guest)
+    replica = guest.replica if _helps(guest.replica, guest) else None
+    backup = guest.backup if _helps(guest.backup, guest) and _beats_replica(guest) else None
+    obstacle = _restore_obstacle(guest)
+    sentences = [*_losses(guest, fate)]
+    if replica is not None:
+        sentences.append(f"{replica.node} has a replica that is {_age(replica.at, at)} old.")
+        sentences += _lacking("The replica", guest.replica_lacks)
+    if backup is not None and fate is not Fate.KEPT_DISK:
+        sentences.append(f"Its newest verified backup is {_age(backup.at, at)} old: {backup.volume}.")
+        sentences += [*_lacking("The backup", guest.backup_lacks), obstacle]
+    if fate is not Fate.KEPT_DISK:
+        sentences += _doubts(guest, fate)
+    can_move = (guest.is_node_online or not guest.has_moved) and not _has(guest, Place.UNREACHABLE)
     return GuestFate(
-        vmid=guest.vmid,
-        kind=guest.kind,
-        name=guest.name,
+        guest=guest,
         fate=fate,
-        message=message,
-        backup=guest.backup if can_restore else None,
+        message=" ".join(filter(None, sentences)),
+        backup=None if obstacle else backup,
+        replica=replica if can_move else None,
     )
 
 
-def _elsewhere(guest: GuestRemains) -> tuple[Fate, str] | None:
-    """HA also moves a guest whose disks stay behind. Then it does not run."""
-    node = guest.moved_to
-    if not node:
-        return None
-    if not guest.ha_state:
-        return Fate.MOVED, f"It is on {node}."
-    has_replica = guest.replica is not None and guest.replica.node == node
-    if guest.runs or has_replica or set(guest.places.values()) <= {Place.SHARED}:
+def _intact(guest: GuestRemains) -> tuple[Fate, str]:
+    if guest.has_moved and guest.ha_state:
         state = "runs" if guest.runs else f"does not run (HA state: {guest.ha_state})"
-        return Fate.RECOVERED, f"HA has recovered it on {node}, where it {state}."
-    return None
+        return Fate.RECOVERED, f"HA has recovered it on {guest.node}, where it {state}."
+    if guest.has_moved:
+        return Fate.MOVED, f"It is on {guest.node}."
+    if _has(guest, Place.PRESENT):
+        return Fate.KEPT_DISK, f"Its disks are on {guest.node}."
+    return Fate.SHARED, "Its disks were found on shared storage." if guest.volumes else "It has no disks."
 
 
-def _by_disks(guest: GuestRemains, at: datetime) -> tuple[Fate, str]:
-    def age(moment: datetime) -> str:
-        return duration(max(60, round((at - moment).total_seconds() / 60) * 60))
+def _by_copies(guest: GuestRemains) -> Fate:
+    if _has(guest, Place.UNREACHABLE):
+        return Fate.UNKNOWN
+    if all(one.is_found or one.place is Place.DATA_DISK for one in guest.volumes):
+        return Fate.KEPT_DISK
+    if _helps(guest.replica, guest):
+        return Fate.REPLICA
+    if _helps(guest.backup, guest):
+        return Fate.BACKUP
+    is_doubtful = guest.unsearched or guest.passed_over or _has(guest, Place.UNKNOWN)
+    return Fate.UNKNOWN if is_doubtful else Fate.LOST
 
-    places = set(guest.places.values())
-    if places <= {Place.SHARED}:
-        return Fate.SHARED, "It is intact on shared storage." if places else "It has no disks."
-    if places <= {Place.SHARED, Place.DATA_DISK}:
-        return Fate.KEPT_DISK, "It is intact if its data disk works and is in the machine."
-    gone = [f"{key} is {_GONE[place]}" for key, place in guest.places.items() if place in _GONE]
-    loss = f"Its disk {', '.join(gone)}." if gone else "provd does not know which disk has its storage."
-    if guest.replica is not None:
-        node = guest.replica.node
-        return Fate.REPLICA, f"{loss} {node} has a replica that is {age(guest.replica.at)} old."
-    if guest.backup is not None:
-        return Fate.BACKUP, f"{loss} Its newest backup is {age(guest.backup.at)} old: {guest.backup.volume}."
+
+def _has(guest: GuestRemains, place: Place) -> bool:
+    return any(one.place is place for one in guest.volumes)
+
+
+def _helps(copy: Backup | Replica | None, guest: GuestRemains) -> bool:
+    """Whether it has a volume that was not found."""
+    return copy is not None and any(one.key in copy.holds for one in guest.volumes if not one.is_found)
+
+
+def _beats_replica(guest: GuestRemains) -> bool:
+    backup, replica = guest.backup, guest.replica
+    if backup is None or replica is None:
+        return True
+    return backup.at > replica.at or not backup.holds.isdisjoint(guest.replica_lacks)
+
+
+def _restore_obstacle(guest: GuestRemains) -> str:
+    """A restore detaches each volume, so none may be left. It does not touch a path that the backup lacks."""
+    holds = guest.backup.holds if guest.backup is not None else frozenset()
+    if any(one.place not in GONE for one in guest.volumes if not one.is_path or one.key in holds):
+        return "Some of its disks may be left, so restore it in Proxmox VE, where you can choose its disks."
+    return guest.restore_obstacle
+
+
+def _losses(guest: GuestRemains, fate: Fate) -> Iterator[str]:
+    if guest.has_moved:
+        yield f"Only its configuration has moved to {guest.node}."
+    if fate is Fate.KEPT_DISK:
+        yield "It is intact if its data disk works and is in the machine."
+    yield from (
+        f"{one}." for one in guest.volumes if one.note or not (one.is_found or one.place is Place.DATA_DISK)
+    )
+
+
+def _lacking(copy: str, keys: Sequence[str]) -> list[str]:
+    return [f"{copy} lacks {', '.join(keys)}."] if keys else []
+
+
+def _doubts(guest: GuestRemains, fate: Fate) -> Iterator[str]:
+    if guest.passed_over:
+        yield f"provd does not use {'; '.join(guest.passed_over)}."
     if guest.unsearched:
-        return Fate.UNKNOWN, f"{loss} provd could not look for a copy on {', '.join(guest.unsearched)}."
-    return Fate.LOST if gone else Fate.UNKNOWN, f"{loss} It has no replica, and no backup on shared storage."
+        yield f"provd could not look for a copy on {', '.join(guest.unsearched)}."
+    if fate is Fate.LOST:
+        yield "provd found no replica and no backup that has this data."
+
+
+def _age(moment: datetime, at: datetime) -> str:
+    return duration(max(60, round((at - moment).total_seconds() / 60) * 60))

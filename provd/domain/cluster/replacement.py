@@ -13,8 +13,10 @@ from provd.domain.machines.identity import HostIdentity
 @frozen(kw_only=True)
 class GuestRestore:
     vmid: int
-    backup: str
-    """Its volume ID."""
+    backup: str = ""
+    """Its volume ID. Empty: the newest verified one at the time of the restore."""
+    start: bool = False
+    """Start it afterwards, unless the backup lacks one of its volumes."""
 
 
 @frozen(kw_only=True)
@@ -39,6 +41,21 @@ class Replacement:
     root_key: str = ""
     """The public SSH key of root on the old system, without type and comment."""
     restores: tuple[GuestRestore, ...] = ()
+
+
+@frozen(kw_only=True)
+class FormerHost:
+    """What a replacement changes before the old system is locked out."""
+
+    mac: Mac
+    server_type: str
+    identity: HostIdentity
+    memory_mib: int | None
+    options: str
+    """As the store has them."""
+    cards: dict[str, str] | None
+    """Of the pinned snapshot."""
+    leftovers: tuple[str, ...]
 
 
 def propose_cards(

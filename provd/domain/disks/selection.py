@@ -6,8 +6,8 @@ from contextlib import suppress
 from attrs import Factory, evolve, frozen
 
 from provd.domain.disks.kept import NewSystem, Obstacle
-from provd.domain.disks.names import Form, form_of
-from provd.domain.disks.recognition import find_again, stable_name
+from provd.domain.disks.names import Form, form_of, is_card
+from provd.domain.disks.recognition import find_again, is_called, stable_name
 from provd.domain.disks.resolution import (
     MissingDisk,
     UnclearDisk,
@@ -68,6 +68,10 @@ class DiskSelection:
     """The checks have promised that provd sees the disks before the installer gets its answer file."""
     only_blank: bool = False
     """The names are from before a change of hardware, so an operator has to select a disk with data."""
+    takes_blank: bool = False
+    """With `only_blank`: if the names mean no blank disks, the only blank ones take their place."""
+    spared: tuple[str, ...] | None = ()
+    """With `only_blank`: these disks may have data although they look blank. None: any disk may."""
     seen: DiskList | None = None
     """The last list of the machine during this rebuild."""
     current: bool = False
@@ -130,15 +134,53 @@ class DiskSelection:
             raise UnclearDisk(f"provd had not seen {', '.join(more)} when it chose to erase {erased}")
 
     def _resolve(self, found: DiskList) -> tuple[Disk, ...]:
+        if self.only_blank:
+            return self._resolve_blank(found.disks)
         chosen = resolve(self.names, found.disks)
-        if self.only_blank and (used := next((disk for disk in chosen if not disk.blank), None)):
-            raise UnclearDisk(f"{used.described} {_data(used)}")
         if doubtful := chosen_by_chance(self.names, chosen, found.disks):
             disk = doubtful[0]
             raise UnclearDisk(
                 f"{disk.described} {_data(disk)}, and its name can belong to another disk at each boot"
             )
         return chosen
+
+    def _resolve_blank(self, disks: Sequence[Disk]) -> tuple[Disk, ...]:
+        try:
+            chosen = resolve(self.names, disks)
+            problem = next((f"{one.described} {why}" for one in chosen if (why := self._why_kept(one))), "")
+        except UnclearDisk as exc:
+            chosen, problem = (), str(exc)
+        if not problem:
+            return chosen
+        if not self.takes_blank:
+            raise UnclearDisk(problem)
+        free = tuple(one for one in disks if one.size and not is_card(one.device) and not self._why_kept(one))
+        if len(free) != len(self.names):
+            count = f"the system needs {len(self.names)} of the blank disks, and provd may take {len(free)}"
+            raise UnclearDisk(f"{problem}; {count}" if chosen else count)
+        # The installer refuses a mirror whose disks differ by more than a tenth.
+        if min(one.size for one in free) < 0.9 * max(one.size for one in free):
+            raise UnclearDisk("the blank disks differ in size")
+        return free
+
+    def _why_kept(self, disk: Disk) -> str:
+        if not disk.blank:
+            return _data(disk)
+        if self.spared is None or any(is_called(disk, name) for name in self.spared):
+            return "looks blank, but the old system may have used it"
+        return "is a USB drive" if disk.usb else ""
+
+    @property
+    def new_names(self) -> tuple[str, ...]:
+        """The serial numbers of the disks that an operator or a replacement has put in place of `names`."""
+        if not self.by_operator and not self.only_blank:
+            return ()
+        erased, among = self.erased, self.latest.disks
+        with suppress(UnclearDisk):
+            if not self.by_operator and set(resolve(self.names, among)) == set(erased):
+                return ()
+        names = tuple(stable_name(disk, among) for disk in erased)
+        return names if all(names) else ()
 
     def _find(self, disk: Disk, found: DiskList) -> Disk:
         if (same := found.find(disk, self.chosen_from)) is not None:

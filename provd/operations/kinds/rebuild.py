@@ -23,6 +23,7 @@ from provd.operations.kinds.definition import Definition, Phase
 from provd.operations.steps import (
     archive,
     autostart,
+    backups,
     boot,
     ceph,
     guests,
@@ -232,6 +233,8 @@ def _start_guests_once(step: Step) -> Step:
     return evolve(step, when=lambda it: step.when(it) and step.name not in it.done)
 
 
+_AFTER_REPLACEMENT = evolve(backups.RESTORE_GUESTS, when=lambda it: backups.RESTORE_GUESTS.name in it.owed)
+
 READY = Phase(State.READY, "Ready")
 
 REBUILD = Definition(
@@ -256,7 +259,9 @@ REJOIN = evolve(
     REBUILD,
     phases=[
         _in_state(State.FIRST_BOOT, set_up.LOG_IN, *map(_unless_joined, BEFORE_JOIN)),
-        _in_state(State.JOINING, _unless_joined(join.JOIN), *map(_start_guests_once, AFTER_JOIN)),
+        _in_state(
+            State.JOINING, _unless_joined(join.JOIN), *map(_start_guests_once, AFTER_JOIN), _AFTER_REPLACEMENT
+        ),
         READY,
     ],
     on_start=_start_rejoin,

@@ -5,13 +5,12 @@ pve-guests.service has run before the join, when the node had no guests.
 
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from importlib.resources import files
 
 import trio
 
 from provd.cluster.leave.guests import SETTLE_SECONDS
 from provd.cluster.replace import remains
-from provd.cluster.replace.remains import StoredGuest
+from provd.cluster.replace.remains import StoredGuest, absent_command, needed_paths
 from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -35,8 +34,6 @@ LIST_SECONDS = 20.0
 _OWED = "These guests still have to start: "
 """The leftover is the only record of them, so a repair reads their IDs from it."""
 _ALL_OWED = "Its guests that start at boot still have to start."
-
-_ABSENT = files(__package__).joinpath("absent.sh").read_text()
 
 # startall keeps the start order, and succeeds even if a guest does not start.
 _START = """\
@@ -192,19 +189,6 @@ async def _wait_for_needs(context: Context, guests: Sequence[StoredGuest]) -> Ma
             await context.report(Event.OPERATION_WAITS, f"waiting, because {awaited}")
         reported = awaited
         await pauses.wait()
-
-
-def needed_paths(guest: StoredGuest) -> Iterator[tuple[str, str]]:
-    """Each path on the node with its name for people. A container would start on a share that is missing."""
-    needs = guest.config.needs(0)
-    yield from ((f"/sys/class/net/{name}", f"the bridge {name}") for name in sorted(needs.bridges))
-    mounts = {one.name for one in guest.disks if one.name.startswith("/")}
-    yield from ((path, path) for path in sorted(mounts | needs.paths - needs.optional_paths))
-
-
-def absent_command(paths: Iterable[str]) -> str:
-    """Print those that are missing or not mounted. If the command fails, none counts as present."""
-    return shell(_ABSENT, *paths)
 
 
 def _on_cancel(context: Context) -> Iterator[str]:

@@ -3,15 +3,20 @@
 The machine's requests change the state of the host, and only that state decides what it boots.
 """
 
+from functools import partial
+
 from attrs import evolve
 
+from provd.domain.activity import Event
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
 from provd.operations.steps.context import Context, Services
 from provd.operations.steps.step import Step
 from provd.progress.timeline import MILESTONES
+from provd.store import hosts
 from provd.store.host_changes import Change
+from provd.store.machines import disk_selections
 
 
 def offer_installer(services: Services, change: Change, host: Host, operation: Operation) -> None:
@@ -35,7 +40,21 @@ def _wait_while(name: str, state: State) -> Step:
     return Step(name=name, title=MILESTONES[state].title, do=wait)
 
 
+async def _install(context: Context) -> None:
+    await context.services.deadlines.wait_while(context.host_id, State.INSTALLING)
+    await context.fleet.change(partial(_remember_disks, context))
+
+
+def _remember_disks(context: Context, change: Change) -> None:
+    selection = disk_selections.find(change.db, context.operation.id)
+    host = hosts.get(change.db, context.host_id)
+    if selection is not None and selection.new_names not in ((), host.options.disks):
+        hosts.set_options(change.db, host.id, evolve(host.options, disks=selection.new_names))
+        message = f"{', '.join(selection.new_names)} was saved as the option `disks` of {host.hostname}"
+        change.note(context.activity(Event.HOST_CONFIGURED, message))
+
+
 BOOT = Step(name="boot", title=MILESTONES[State.PXE_READY].title, do=_boot)
 START_INSTALLER = evolve(_wait_while("start_installer", State.PXE_BOOTED), erases=True)
-INSTALL = _wait_while("install", State.INSTALLING)
+INSTALL = Step(name="install", title=MILESTONES[State.INSTALLING].title, do=_install)
 START_SYSTEM = _wait_while("start_system", State.INSTALLED)

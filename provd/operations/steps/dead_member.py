@@ -9,20 +9,23 @@ from attrs import evolve
 from provd.cluster.replace import commands
 from provd.cluster.replace.corosync_key import catch_up, renew_key, uses_key
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.replacement import NewMachine, Replacement
+from provd.domain.cluster.recognition import MemberMachine
+from provd.domain.cluster.replacement import FormerHost, NewMachine, Replacement
 from provd.domain.errors import CannotInstall, ClusterFailed, Conflict
-from provd.domain.lifecycle import SETTLED
+from provd.domain.lifecycle import ANSWERED, SETTLED
 from provd.domain.machines.power import WakeOnLan
 from provd.domain.operations import Stage
 from provd.operations.steps.boot import offer_installer
 from provd.operations.steps.ceph import START_CEPH
 from provd.operations.steps.context import Context
-from provd.operations.steps.step import Step
+from provd.operations.steps.step import Step, Undo
 from provd.preflight.replacement.checks import has_quorum, is_dead
 from provd.preflight.replacement.collect import find_candidate
 from provd.store import hosts, leftovers, operations
 from provd.store.cluster import departures, members, replacements, safeguards, snapshots
+from provd.store.database import Db
 from provd.store.host_changes import Change
+from provd.store.host_options import options_from_json, options_to_json
 from provd.store.machines import identities
 
 ONLINE_SECONDS = 60.0
@@ -57,6 +60,7 @@ async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
 
 def _take_over(context: Context, replacement: Replacement, change: Change) -> None:
     db = change.db
+    replacements.set_former(db, context.operation.id, _as_it_is(context, db))
     departures.set_stage(db, context.operation.id, Stage.RELEASED)
     hosts.set_server_type(db, context.host_id, replacement.server_type)
     if replacement.machine is not None:
@@ -75,10 +79,55 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
             db, context.host_id, FORGET_CEPH.name, "Ceph still lists the services of its old system."
         )
     leftovers.resolve(db, context.host_id, RESTORE_GUESTS)  # Only the last request counts.
-    if replacement.restores:
-        asked = ", ".join(str(one.vmid) for one in replacement.restores)
-        leftovers.put(db, context.host_id, RESTORE_GUESTS, f"These guests are to be restored: {asked}.")
+    asked = ", ".join(str(one.vmid) for one in replacement.restores)
+    message = f"These guests are to be restored: {asked}." if asked else "Its guests have not been checked."
+    leftovers.put(db, context.host_id, RESTORE_GUESTS, message)
     offer_installer(context.services, change, hosts.get(db, context.host_id), context.operation)
+
+
+def _as_it_is(context: Context, db: Db) -> FormerHost:
+    host, pinned = hosts.get(db, context.host_id), snapshots.pinned(db, context.host_id)
+    return FormerHost(
+        mac=host.mac,
+        server_type=host.server_type,
+        identity=identities.get(db, host.id),
+        memory_mib=host.memory_mib,
+        options=options_to_json(host.options),
+        cards=pinned.facts.cards if pinned is not None else None,
+        leftovers=tuple(leftovers.steps(db, host.id)),
+    )
+
+
+def _to_put_back(context: Context) -> FormerHost | None:
+    """Until the old system is locked out or a new one is installed, the host can be its old machine again."""
+    if context.has_done(RENEW_KEY.name) or context.host.state in ANSWERED:
+        return None
+    return context.fleet.store.read(lambda db: replacements.former(db, context.operation.id))
+
+
+async def _undo_take_over(context: Context) -> None:
+    if (former := _to_put_back(context)) is not None:
+        await context.fleet.change(partial(_put_back, context, former))
+
+
+def _put_back(context: Context, former: FormerHost, change: Change) -> None:
+    db, host_id = change.db, context.host_id
+    hosts.set_machine(db, host_id, former.mac)
+    hosts.set_found(db, host_id, None, former.memory_mib)
+    hosts.set_server_type(db, host_id, former.server_type)
+    hosts.set_options(db, host_id, options_from_json(former.options))
+    identities.put(db, host_id, former.identity)
+    if (pinned := snapshots.pinned(db, host_id)) is not None:
+        snapshots.set_facts(db, pinned.id, evolve(pinned.facts, cards=former.cards))
+    for step in leftovers.steps(db, host_id) - set(former.leftovers):
+        leftovers.resolve(db, host_id, step)
+    message = f"{context.node} has its former machine ({former.mac}), disks and power drivers again"
+    change.note(context.activity(Event.CLUSTER_UNDO, message))
+
+
+def _on_early_cancel(context: Context) -> Iterator[str]:
+    if (former := _to_put_back(context)) is not None:
+        yield f"{context.node} gets its former machine ({former.mac}), disks and power drivers back."
 
 
 def _change_machine(context: Context, change: Change, machine: NewMachine) -> None:
@@ -108,18 +157,31 @@ def _change_machine(context: Context, change: Change, machine: NewMachine) -> No
         change.note(context.activity(Event.HOST_CONFIGURED, message, Level.WARNING))
 
 
+async def _runs_again(context: Context) -> str:
+    """The old system can have started at any time. Its API answers before it has joined corosync."""
+    if not context.must_leave:
+        return ""
+    services, node = context.services, context.node
+    entry = (await services.admin.cluster(context.password, avoid=node)).node(node)
+    if entry is not None and entry.online:
+        return f"{node} runs again. Switch it off, or mark the host as ready."
+    if await services.old_machines.members.is_running(MemberMachine(name=node)):
+        return f"The old system of {node} runs again: its API answers. Switch it off, and replace it again."
+    return ""
+
+
 async def _renew_key(context: Context) -> str:
     admin = context.services.admin
     await context.services.membership_lock.acquire(context.operation)
     cluster = await admin.cluster(context.password, avoid=context.node)
-    if context.must_leave and (entry := cluster.node(context.node)) is not None and entry.online:
-        raise CannotInstall(f"{context.node} runs again. Switch it off, or mark the host as ready.")
+    if obstacle := await _runs_again(context):
+        raise CannotInstall(obstacle)
     if offline := ", ".join(cluster.without_node(context.node).offline):
         await context.owe(
             SHARE_KEY.name, f"These members were offline and need the new corosync key: {offline}."
         )
     online = [node.name for node in cluster.nodes if node.online]
-    await renew_key(admin, online)
+    await renew_key(admin, online, partial(_runs_again, context))
     if not context.must_leave:
         await context.services.membership_lock.release(context.operation)
     if not await uses_key(admin, avoid=context.node):
@@ -138,6 +200,8 @@ async def _remove(context: Context) -> None:
     cluster = await services.admin.cluster(context.password, avoid=context.node)
     if not cluster.quorate and not replacement_of(context).lower_votes:
         raise ClusterFailed("The cluster has lost its quorum.", advice=["Replace the host again."])
+    if obstacle := await _runs_again(context):  # Its successor would get an address that is in use.
+        raise CannotInstall(obstacle)
     await services.leave.leave_when_offline(context)
 
 
@@ -235,7 +299,13 @@ def _on_cancel(context: Context) -> Iterator[str]:
 
 RESTORE_GUESTS = "restore_guests"
 
-CONFIRM_DEAD = Step(name="confirm_dead", title="Make sure that the old system is off", do=_confirm_dead)
+CONFIRM_DEAD = Step(
+    name="confirm_dead",
+    title="Make sure that the old system is off",
+    do=_confirm_dead,
+    undo=Undo(_undo_take_over, 30),
+    on_cancel=_on_early_cancel,
+)
 RENEW_KEY = Step(
     name="renew_key", title="Give the cluster a new corosync key", do=_renew_key, on_cancel=_on_cancel
 )

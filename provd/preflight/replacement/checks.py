@@ -1,6 +1,7 @@
 """Whether a dead member can be replaced. The checks of a rebuild say whether its successor can join."""
 
 from collections import Counter
+from collections.abc import Sequence
 
 from attrs import evolve
 
@@ -11,14 +12,17 @@ from provd.domain.cluster.fates import Fate
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import is_called
 from provd.domain.disks.resolution import UnclearDisk, resolve
+from provd.domain.disks.selection import DiskList, DiskSelection
+from provd.domain.machines.hardware import Disk
 from provd.domain.machines.power import PowerState
 from provd.domain.text.wording import capitalized, duration
+from provd.preflight.checks import installation
 from provd.preflight.checks.ceph import packages
 from provd.preflight.facts import listed
 from provd.preflight.preflight import PreflightReport, run_checks
 from provd.preflight.replacement.facts import ReplacementFacts
-from provd.preflight.replacement.guests import missing_disks
 from provd.preflight.replacement.old_machine import SignsOfLife, votes_to_lower
+from provd.preflight.replacement.places import missing_disks
 from provd.profile.restore import network
 
 OLD_SYSTEM, QUORUM = "old system", "quorum"
@@ -186,8 +190,7 @@ def disks(facts: ReplacementFacts) -> Check | None:
         message = "provd cannot inspect the machine, so it could erase a data disk."
         return impossible("disks", message, advice="Name the new system disk by its serial number.")
     if not named:
-        message = f"provd erases {listed(selection.names)} only if it is blank. Otherwise it asks first."
-        return ok("disks", message)
+        return ok("disks", _blank_disks(selection, facts.new_disks))
     if data := [
         one
         for one in facts.old_disks
@@ -207,6 +210,28 @@ def disks(facts: ReplacementFacts) -> Check | None:
     if chosen and all(one.blank for one in chosen):
         return ok("disks", f"{listed([one.detailed for one in chosen])} is blank, and gets the system.")
     return warning("disks", f"{listed([one.detailed for one in chosen] or named)} will be erased.")
+
+
+def plan(facts: ReplacementFacts) -> Check:
+    """The configured disk may be the dead one, so only the check `disks` says which one gets the system."""
+    newcomer = facts.newcomer
+    if not isinstance(newcomer.plan, str) and not facts.request.disks:
+        newcomer = evolve(newcomer, plan=evolve(newcomer.plan, disks=("chosen when it has booted",)))
+    return installation.plan(newcomer)
+
+
+def _blank_disks(selection: DiskSelection, seen: Sequence[Disk] | None) -> str:
+    if selection.spared is None:
+        return "provd asks which disk to erase, because it cannot recognize all disks that may have data."
+    if seen is not None:
+        try:
+            chosen = selection.targets(DiskList(tuple(seen)))
+        except UnclearDisk as exc:
+            return f"provd asks which disk to erase: {exc}."
+        return f"{listed([one.detailed for one in chosen])} is blank, and gets the system."
+    count = len(selection.names)
+    wanted = "the only blank disk" if count == 1 else f"the only {count} blank disks"
+    return f"provd installs on {wanted}. If that is not clear, it asks before it erases anything."
 
 
 def data_disks(facts: ReplacementFacts) -> Check | None:
@@ -234,12 +259,14 @@ def guests(facts: ReplacementFacts) -> Check | None:
         return warning(
             "guests",
             f"Some guests have only a replica left ({summary}).",
-            advice="To use one, move the guest's configuration from /etc/pve/nodes/"
-            f"{facts.name} to the directory of the member with the replica, and start it there.",
+            advice=f"Start them from it before or after the replacement: on the page of {facts.name}, "
+            f"or with `provd host guests {facts.name}`. If the old system disk still works, keep it.",
         )
     if counts.keys() & {Fate.BACKUP, Fate.UNKNOWN, Fate.LOST}:
         message = f"Some guests may have no disks ({summary}). Their configurations stay."
         return warning("guests", message, advice="If the old system disk still works, keep it.")
+    if counts[Fate.KEPT_DISK]:
+        return ok("guests", f"No guest is lost if the data disks work ({summary}).")
     return ok("guests", f"No guest is lost ({summary})." if summary else f"{facts.name} has no guests.")
 
 
@@ -287,6 +314,7 @@ CHECKS = (
     snapshot,
     settings,
     cards,
+    plan,
     disks,
     data_disks,
     guests,

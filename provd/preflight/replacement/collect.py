@@ -1,16 +1,18 @@
 """Collects the facts for a replacement. What a rebuild reads from the member comes from its snapshot."""
 
+import re
 from collections.abc import Mapping, Sequence
+from functools import partial
 
 from attrs import evolve, frozen
 
 from provd.config.provisioning import Config
-from provd.domain.cluster.cluster import Survey
+from provd.domain.cluster.cluster import Node, Survey
 from provd.domain.cluster.recognition import recognize
 from provd.domain.cluster.replacement import check_cards, propose_cards
 from provd.domain.cluster.snapshot import Snapshot
 from provd.domain.disks.names import Form, form_of
-from provd.domain.errors import Conflict, Invalid, ProfileFailed, StoreError, StoreUnavailable
+from provd.domain.errors import ClusterFailed, Conflict, Invalid, ProfileFailed, StoreError, StoreUnavailable
 from provd.domain.hosts import Host, HostId, Mac
 from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import State
@@ -20,8 +22,10 @@ from provd.installer.plan import plan_or_reason
 from provd.preflight.collect import Preflight
 from provd.preflight.facts import Facts, Restoration
 from provd.preflight.replacement.facts import Candidate, ReplacementFacts, ReplaceRequest
-from provd.preflight.replacement.guests import FateReader
+from provd.preflight.replacement.guests import read_fates
 from provd.preflight.replacement.old_machine import OldMachines
+from provd.preflight.replacement.places import DeadNode
+from provd.preflight.replacement.witnesses import ClusterView, run_on
 from provd.preflight.restoration import forecast_for
 from provd.profile.old_system import OldSystem
 from provd.profile.restore import network
@@ -46,7 +50,9 @@ class ReplacementReader:
         host = read(lambda db: hosts.get(db, host_id))
         _check_request(host, request)
         candidate = read(lambda db: find_candidate(db, host, request.mac))
-        snapshot, old, unread = await self._open(read(lambda db: _snapshots(db, host, request.snapshot)))
+        snapshot, old, unread = await _open(
+            self.old_system, read(lambda db: _snapshots(db, host, request.snapshot))
+        )
         old_cards = [Link(name, Mac(mac)) for mac, name in network.cards(old).items()] if old else []
         new_host = self._new_host(host, request, old)
         cards = _cards(request, candidate, old, old_cards)
@@ -84,22 +90,12 @@ class ReplacementReader:
             return found
         node = found.member.name if found.member is not None else host.hostname
         former = snapshot.facts.guests if snapshot is not None else ()
-        guests = await FateReader(self.old_system.admin).read(
-            node, facts.survey, former, old, found.new_disks
-        )
-        return evolve(found, guests=guests)
-
-    async def _open(self, choices: Sequence[Snapshot]) -> tuple[Snapshot | None, Settings | None, str]:
-        """The first one that can be read, and why the very first cannot."""
-        unread = ""
-        for snapshot in choices:
-            try:
-                return snapshot, await self.old_system.open(snapshot), unread
-            except StoreUnavailable:
-                raise
-            except (StoreError, ProfileFailed) as exc:
-                unread = unread or f"in snapshot {snapshot.id}, {exc}"
-        return next(iter(choices), None), None, unread
+        dead = DeadNode(old, found.new_disks, _addresses(host, found.member, old))
+        run, view = partial(run_on, self.old_system.admin), ClusterView.of(facts.survey)
+        try:
+            return evolve(found, guests=await read_fates(run, view, node, former, dead=dead))
+        except ClusterFailed as exc:
+            return evolve(found, guests=str(exc))
 
     def _new_host(self, host: Host, request: ReplaceRequest, old: Settings | None) -> Host:
         """The address is always set, because another card would get another one from DHCP."""
@@ -153,6 +149,34 @@ class ReplacementReader:
             others=tuple(one for one in facts.others if one.hostname != spare),
             power=None,
         )
+
+
+async def dead_node(old_system: OldSystem, host: Host, member: Node | None) -> DeadNode:
+    """What its newest readable snapshot tells about an offline member."""
+    _, old, _ = await _open(old_system, old_system.store.read(lambda db: _snapshots(db, host, None)))
+    return DeadNode(old, None, _addresses(host, member, old))
+
+
+def _addresses(host: Host, member: Node | None, old: Settings | None) -> frozenset[str]:
+    interfaces = old.read("etc/network/interfaces") if old is not None else ""
+    configured = re.findall(r"(?m)^\s*address\s+([^\s/]+)", interfaces)
+    links = member.links.values() if member is not None else ()
+    return frozenset(str(one).lower() for one in (host.ip, *links, *configured) if one)
+
+
+async def _open(
+    old_system: OldSystem, choices: Sequence[Snapshot]
+) -> tuple[Snapshot | None, Settings | None, str]:
+    """The first one that can be read, and why the very first cannot."""
+    unread = ""
+    for snapshot in choices:
+        try:
+            return snapshot, await old_system.open(snapshot), unread
+        except StoreUnavailable:
+            raise
+        except (StoreError, ProfileFailed) as exc:
+            unread = unread or f"in snapshot {snapshot.id}, {exc}"
+    return next(iter(choices), None), None, unread
 
 
 def find_candidate(db: Db, host: Host, mac: Mac | None) -> Candidate | None:

@@ -1,5 +1,6 @@
 """The request for a replacement, and everything that its checks need."""
 
+import re
 from collections.abc import Mapping, Sequence
 from typing import Annotated
 
@@ -10,7 +11,8 @@ from provd.domain.cluster.fates import GuestFate
 from provd.domain.cluster.snapshot import CephServices, Snapshot
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.contents import RUNNING_SYSTEM
-from provd.domain.disks.names import parse_disk
+from provd.domain.disks.names import BY_ID, parse_disk
+from provd.domain.disks.recognition import stable_name
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import Host, Mac
 from provd.domain.installation.restore import Restore
@@ -19,6 +21,7 @@ from provd.domain.machines.identity import Identity, parse_label
 from provd.domain.text.secrets import Secret
 from provd.preflight.facts import Facts
 from provd.preflight.replacement.old_machine import SignsOfLife
+from provd.preflight.replacement.places import whole_disk
 from provd.profile.restore.changes import machine_of
 from provd.profile.restore.settings import Settings
 
@@ -125,4 +128,23 @@ class ReplacementFacts:
         shown = self.newcomer.disk_selection
         if self.request.disks:
             return shown
-        return DiskSelection(names=shown.names, expects_list=shown.expects_list, only_blank=True)
+        return DiskSelection(
+            names=shown.names,
+            expects_list=shown.expects_list,
+            only_blank=True,
+            takes_blank=not any(one.system and one.usb for one in self.old_disks),
+            spared=self._spared(),
+        )
+
+    def _spared(self) -> tuple[str, ...] | None:
+        """A disk that a guest or a server uses without a file system can look blank."""
+        if isinstance(self.guests, str):
+            return None
+        old = self.old_disks
+        devices = [one.name for fate in self.guests for one in fate.guest.volumes]
+        if not old and any(re.match(r"/dev/([sv]d[a-z]|nvme\d|disk/by-path/)", one) for one in devices):
+            return None
+        names = [stable_name(one, old) for one in old if not one.system and not one.usb]
+        return (
+            (*names, *(whole_disk(one) for one in devices if one.startswith(BY_ID))) if all(names) else None
+        )

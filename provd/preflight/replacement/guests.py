@@ -1,159 +1,263 @@
-"""Finds the fate of each guest of a dead member."""
+"""Finds the fate of each guest of a member that has died, by asking the members that run.
 
-import re
-from collections.abc import Mapping, Sequence
-from contextlib import suppress
-from datetime import datetime
+The member itself can be among them, once it has a new system. It can be the only one.
+"""
+
+from collections.abc import Collection, Mapping, Sequence
 from functools import partial
 
-import trio
-from attrs import Factory, frozen
+from attrs import evolve, frozen
 
-from provd.cluster.changes import ClusterAdmin
-from provd.cluster.replace import remains
+from provd.cluster.replace import backups, remains
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
-from provd.cluster.status.guest_config import Volume
-from provd.domain.cluster.cluster import Survey
-from provd.domain.cluster.fates import Backup, GuestFate, GuestRemains, Place, Replica, fate_of
-from provd.domain.disks.contents import RUNNING_SYSTEM, content
-from provd.domain.disks.recognition import find_again, stable_name
-from provd.domain.errors import ClusterFailed, SshFailed
-from provd.domain.machines.hardware import Disk
-from provd.profile.restore.changes import machine_of
-from provd.profile.restore.mounts import Devices, KeptDirectories
-from provd.profile.restore.settings import Settings
+from provd.cluster.status.guest_config import Volume, is_true
+from provd.domain.cluster.fates import Backup, GuestFate, GuestRemains, Place, Replica, VolumeFate, fate_of
+from provd.domain.errors import ClusterFailed
+from provd.preflight.replacement.places import DeadNode
+from provd.preflight.replacement.witnesses import ClusterView, NoAnswer, RunOn, Witnesses, each
 
-READ_SECONDS = 45.0
+BACKUPS_READ = 5
+"""For each guest, provd opens at most so many to find one that is fit."""
 
-
-@frozen
-class Places:
-    """Tells on which disks the storages of the old system are."""
-
-    storages: Mapping[str, StorageDefinition]
-    old: Settings | None
-    new_disks: Sequence[Disk] | None
-    """None: provd has not seen them."""
-
-    def of(self, volume: Volume) -> Place:
-        storage = self.storages.get(volume.storage)
-        if volume.shared or (storage is not None and storage.shared):
-            return Place.SHARED
-        if self.old is None or (volume.storage and storage is None):
-            return Place.UNKNOWN
-        if storage is not None and storage.vgname:
-            return self._of_holder(content("LVM2_member", storage.vgname), is_system=storage.vgname == "pve")
-        if storage is not None and storage.type == "zfspool":
-            pool = storage.pool.partition("/")[0]
-            return self._of_holder(
-                content("zfs_member", pool), is_system=pool == Devices.of(self.old).root_pool
-            )
-        path = storage.path if storage is not None else volume.name
-        if not path.startswith("/"):
-            return Place.UNKNOWN
-        is_kept = path.startswith("/dev/") or KeptDirectories.of(self.old).has(path.strip("/"))
-        return Place.DATA_DISK if is_kept else Place.SYSTEM_DISK
-
-    def _of_holder(self, holder: str, *, is_system: bool) -> Place:
-        """A pool or volume group can also be in a partition of the system disk."""
-        machine = machine_of(self.old) if self.old is not None else None
-        if is_system or machine is None:
-            return Place.SYSTEM_DISK if is_system else Place.DATA_DISK
-        disks = [one for one in machine.identity.disks if holder in machine.contents.get(one.device, ())]
-        if disks and all(RUNNING_SYSTEM in machine.contents[one.device] for one in disks):
-            return Place.SYSTEM_DISK
-        missing = missing_disks(disks, machine.identity.disks, self.new_disks)
-        return Place.MISSING_DISK if disks and missing == disks else Place.DATA_DISK
+Located = tuple[Place, str]
+"""With a note."""
 
 
-def missing_disks(wanted: Sequence[Disk], old: Sequence[Disk], new: Sequence[Disk] | None) -> list[Disk]:
-    """Those of the `old` machine that are certainly not in the `new` one."""
-    if new is None:
-        return []
-    return [one for one in wanted if stable_name(one, old) and not find_again(one, old, new, same_boot=False)]
+async def read_fates(
+    run_on: RunOn,
+    view: ClusterView,
+    node: str,
+    others: Collection[int] = (),
+    *,
+    dead: DeadNode | None = None,
+) -> Sequence[GuestFate]:
+    """Of the guests on `node`, and of the `others` wherever they are. Raises `ClusterFailed`."""
+    guests, reader = await FateReader.open(run_on, view, node, others, dead=dead)
+    return await each(reader.fate, guests)
 
 
-@frozen(eq=False)
+@frozen(kw_only=True, eq=False)
 class FateReader:
-    admin: ClusterAdmin
+    witnesses: Witnesses
+    view: ClusterView
+    node: str
+    dead: DeadNode
+    """What is known about the old system of `node`. It only counts while that is offline."""
+    storages: Mapping[str, StorageDefinition]
+    vmids: tuple[int, ...]
 
-    async def read(
-        self,
+    @classmethod
+    async def open(
+        cls,
+        run_on: RunOn,
+        view: ClusterView,
         node: str,
-        survey: Survey,
-        former: Sequence[int],
-        old: Settings | None,
-        new_disks: Sequence[Disk] | None,
-    ) -> Sequence[GuestFate] | str:
-        """`former` are the guests in its snapshot. Returns the reason if they cannot be read."""
-        run = partial(self.admin.run, avoid=node)
-        try:
-            with trio.fail_after(READ_SECONDS):
-                guests = await remains.read_guests(run, node, former)
-                storages = await remains.read_storages(run) if guests else {}
-        except (ClusterFailed, trio.TooSlowError) as exc:
-            return str(exc) or f"no response within {READ_SECONDS:.0f} s"
-        places = Places(storages, old, new_disks)
-        local = [one for one in guests if any(places.of(disk) is not Place.SHARED for disk in one.disks)]
-        copies = Copies()
-        with trio.move_on_after(READ_SECONDS):
-            async with trio.open_nursery() as nursery:
-                for one in storages.values() if local else ():
-                    if one.shared and not one.disable and "backup" in one.content.split(","):
-                        copies.backups[one.storage] = None
-                        nursery.start_soon(self._find_backups, copies, run, one.storage)
-                for member in {name for one in local for name in _replicated_to(survey, one.vmid, node)}:
-                    copies.replicas[member] = None
-                    nursery.start_soon(self._find_replicas, copies, member)
-        return [fate_of(_remains(one, node, survey, places, copies), survey.at) for one in guests]
+        others: Collection[int],
+        *,
+        dead: DeadNode | None = None,
+    ) -> tuple[Sequence[StoredGuest], "FateReader"]:
+        """Raises `ClusterFailed`."""
+        witnesses = Witnesses(run_on)
+        guests = await witnesses.ask(view.online, remains.read_guests, node, tuple(others))
+        if isinstance(guests, NoAnswer):
+            raise ClusterFailed(guests.reason)
+        storages = await witnesses.ask(view.online, remains.read_storages) if guests else {}
+        if isinstance(storages, NoAnswer):
+            raise ClusterFailed(storages.reason)
+        vmids = tuple(one.vmid for one in guests)
+        return guests, cls(
+            witnesses=witnesses, view=view, node=node, dead=dead or DeadNode(), storages=storages, vmids=vmids
+        )
 
-    async def _find_backups(self, copies: "Copies", run: remains.Run, storage: str) -> None:
-        with suppress(ClusterFailed):
-            copies.backups[storage] = await remains.read_backups(run, storage)
+    async def fate(self, guest: StoredGuest, backup: str = "") -> GuestFate:
+        """With `backup`, no other one counts."""
+        listed = next((one for one in self.view.guests if one.vmid == guest.vmid), None)
+        service, is_online = self.view.service(guest.vmid), guest.node in self.view.online
+        found = GuestRemains(
+            vmid=guest.vmid,
+            kind=guest.kind,
+            name=guest.name or (listed.name if listed else ""),
+            node=guest.node,
+            is_node_online=is_online,
+            has_moved=guest.node != self.node,
+            volumes=await each(partial(self._volume, guest.node), guest.disks),
+            runs=is_online and listed is not None and listed.status == "running" and await self._runs(guest),
+            is_template=is_true(guest.config.settings.get("template")),
+            is_unfinished=guest.config.settings.get("lock") == "create",
+            ha_state=service.state if service else "",
+        )
+        if not found.is_whole and not found.runs:
+            found = await self._with_backup(guest, await self._with_replica(guest, found), backup)
+        return fate_of(found, self.view.at)
 
-    async def _find_replicas(self, copies: "Copies", member: str) -> None:
-        with suppress(ClusterFailed, SshFailed):
-            async with self.admin.open_node(member) as session:
-                copies.replicas[member] = await remains.read_replicas(session.run)
+    async def _runs(self, guest: StoredGuest) -> bool:
+        """The cluster can still list the status that the old system has reported."""
+        return await self.witnesses.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is True
 
+    async def _volume(self, home: str, volume: Volume) -> VolumeFate:
+        place, note = await self._locate(home, volume)
+        if home != self.node and place in (Place.ABSENT, Place.UNKNOWN):
+            # HA also moves a guest whose disks stay behind.
+            behind, _ = await self._locate(self.node, volume)
+            if behind in (Place.PRESENT, Place.DATA_DISK):
+                place, note = Place.DATA_DISK, f"of {self.node}"
+            elif place is Place.ABSENT:
+                place = behind
+        return VolumeFate(volume.key, volume.name, place, note)
 
-@frozen
-class Copies:
-    """By storage and by member. None: it could not be searched."""
+    async def _locate(self, home: str, volume: Volume) -> Located:
+        if not volume.storage:
+            return await self._locate_path(home, volume)
+        if (storage := self.storages.get(volume.storage)) is None:
+            return Place.UNKNOWN, f"there is no storage {volume.storage}"
+        if home in self.view.online:
+            return await self._locate_on(home, storage, volume)
+        if storage.is_shared:
+            return await self._locate_shared(storage, volume)
+        return self._old(home).place_of_storage(storage), ""
 
-    backups: dict[str, Mapping[tuple[str, int], Backup] | None] = Factory(dict)
-    replicas: dict[str, Mapping[str, datetime] | None] = Factory(dict)
+    async def _locate_on(self, home: str, storage: StorageDefinition, volume: Volume) -> Located:
+        is_remote = storage.is_shared and not storage.is_only_marked
+        listed = await self.witnesses.ask([home], remains.read_volumes, storage.storage)
+        if isinstance(listed, NoAnswer):
+            return Place.UNREACHABLE if is_remote else Place.UNKNOWN, listed.reason
+        if volume.name in listed:
+            return Place.SHARED if is_remote else Place.PRESENT, ""
+        if storage.is_directory and (problem := await self._why_not_there(home, storage.path)):
+            return Place.UNKNOWN, problem
+        return Place.ABSENT, ""
 
+    async def _locate_shared(self, storage: StorageDefinition, volume: Volume) -> Located:
+        """`shared` is only a claim. A client can also still show the files of a server that has died."""
+        if self._is_served_by_dead(storage):
+            return Place.UNREACHABLE, f"{self.node} was the server of {storage.storage}"
+        nodes = [one for one in self.view.online if storage.is_on(one)]
+        listed = await self.witnesses.ask(nodes, remains.read_volumes, storage.storage)
+        if isinstance(listed, NoAnswer):
+            return Place.UNREACHABLE, f"{storage.storage}: {listed.reason}"
+        is_local = storage.is_directory and not await self._is_remote(nodes, storage.path)
+        if volume.name in listed and not is_local:
+            return Place.SHARED, ""
+        if is_local or (storage.is_only_marked and not storage.is_directory):
+            is_gone = self.dead.place_of_storage(storage) is Place.SYSTEM_DISK
+            note = f"{storage.storage} may only be marked as shared"
+            return Place.SYSTEM_DISK if is_gone else Place.UNKNOWN, note
+        return Place.ABSENT, ""
 
-def _replicated_to(survey: Survey, vmid: int, node: str) -> set[str]:
-    """A job changes its direction when its guest moves."""
-    jobs = [job for job in survey.replication or () if job.guest == vmid]
-    return {name for job in jobs for name in (job.source, job.target) if name and name != node}
+    async def _locate_path(self, home: str, volume: Volume) -> Located:
+        is_online = home in self.view.online
+        if volume.shared and await self._is_remote([home] if is_online else self.view.online, volume.name):
+            return Place.SHARED, ""
+        if not is_online:
+            return self._old(home).place_of_path(volume.name), ""
+        if problem := await self._why_not_there(home, volume.name):
+            return Place.UNKNOWN, problem
+        found = await self.witnesses.ask([home], remains.read_directory, volume.name)
+        if isinstance(found, NoAnswer):
+            return Place.UNKNOWN, found.reason
+        return Place.PRESENT, f"{volume.name} is empty" if found.is_empty else ""
 
+    async def _is_remote(self, nodes: Sequence[str], path: str) -> bool:
+        found = await self.witnesses.ask(nodes, remains.read_directory, path)
+        return not isinstance(found, NoAnswer) and found.is_remote
 
-def _remains(guest: StoredGuest, node: str, survey: Survey, places: Places, copies: Copies) -> GuestRemains:
-    found = {disk.key: places.of(disk) for disk in guest.disks}
-    local = [re.split("[:/]", disk.name)[-1] for disk in guest.disks if found[disk.key] is not Place.SHARED]
-    targets = {name: copies.replicas.get(name) for name in _replicated_to(survey, guest.vmid, node)}
-    replicas = [
-        Replica(name, min(volumes[one] for one in local))
-        for name, volumes in targets.items()
-        if volumes and local and volumes.keys() >= set(local)
-    ]
-    backups = filter(None, ((one or {}).get((guest.kind, guest.vmid)) for one in copies.backups.values()))
-    unsearched = [name for name, one in (*copies.backups.items(), *targets.items()) if one is None]
-    listed = next((one for one in survey.guests or () if one.vmid == guest.vmid), None)
-    return GuestRemains(
-        vmid=guest.vmid,
-        kind=guest.kind,
-        name=guest.name or (listed.name if listed else ""),
-        places=found,
-        moved_to=guest.node if guest.node != node else "",
-        runs=listed is not None and listed.status == "running",
-        ha_state=next(
-            (one.state for one in survey.ha_services or () if one.sid.endswith(f":{guest.vmid}")), ""
-        ),
-        replica=max(replicas, key=lambda one: (one.node == guest.node, one.at), default=None),
-        backup=max(backups, key=lambda one: one.at, default=None),
-        unsearched=[*sorted(unsearched), *(["other members"] if survey.replication is None else [])],
-    )
+    async def _why_not_there(self, node: str, path: str) -> str:
+        absent = await self.witnesses.ask([node], remains.read_absent, (path,))
+        if isinstance(absent, NoAnswer):
+            return absent.reason
+        return f"{path} is missing or not mounted on {node}" if absent else ""
+
+    def _old(self, home: str) -> DeadNode:
+        return self.dead if home == self.node else DeadNode()
+
+    def _is_served_by_dead(self, storage: StorageDefinition) -> bool:
+        return self.node not in self.view.online and self.dead.has_served(storage, self.node)
+
+    async def _with_replica(self, guest: StoredGuest, found: GuestRemains) -> GuestRemains:
+        """A job shows its new direction only some time after its guest has moved, so all members count."""
+        if self.view.jobs is None:
+            return evolve(found, unsearched=["other members"])
+        targets = {job.target for job in self.view.jobs_of(guest.vmid)}
+        nodes = [one for one in self.view.online if targets and one != guest.node]
+        answers = await each(lambda node: self.witnesses.ask([node], remains.read_replicas), nodes)
+        replicas, unsearched = [], targets - {*nodes, guest.node, self.node}
+        for node, datasets in zip(nodes, answers, strict=True):
+            if isinstance(datasets, NoAnswer):
+                unsearched |= targets & {node}
+                continue
+            names = {one.key: self._dataset(node, one) for one in guest.disks if one.replicate}
+            held = {key: datasets[name] for key, name in names.items() if name in datasets}
+            if guest.has_system_in(held):
+                replicas.append(Replica(node, min(held.values()), frozenset(held)))
+        best = max(replicas, key=lambda one: (len(one.holds), one.at), default=None)
+        return evolve(found, replica=best, unsearched=sorted(unsearched))
+
+    def _dataset(self, node: str, volume: Volume) -> str:
+        storage = self.storages.get(volume.storage)
+        if storage is None or storage.type != "zfspool" or not storage.is_on(node):
+            return ""
+        return f"{storage.pool}/{volume.name.partition(':')[2].rpartition('/')[2]}"
+
+    async def _with_backup(self, guest: StoredGuest, found: GuestRemains, wanted: str) -> GuestRemains:
+        listed, unsearched = await self._list_backups(guest)
+        found = evolve(found, unsearched=[*found.unsearched, *unsearched])
+        passed_over, opened = [], 0
+        for one in listed:
+            if wanted not in ("", one.volume) or opened == BACKUPS_READ:
+                continue
+            storage = self.storages[one.volume.partition(":")[0]]
+            opened += not one.defect
+            fit = one.defect or await self._open_backup(guest, storage, one)
+            if isinstance(fit, Backup):
+                found = evolve(found, backup=fit, restore_obstacle=await self._obstacle(guest, storage))
+                break
+            passed_over.append(f"{one.volume}, because {fit}")
+        return evolve(found, passed_over=passed_over[:BACKUPS_READ])
+
+    async def _list_backups(self, guest: StoredGuest) -> tuple[list[backups.ListedBackup], list[str]]:
+        """The newest comes first. Also returns the storages that may have more."""
+
+        async def read(storage: StorageDefinition) -> Sequence[backups.ListedBackup] | NoAnswer:
+            nodes = self._readers(guest, storage)
+            return await self.witnesses.ask(nodes, backups.read_backups, storage.storage, self.vmids)
+
+        storages = [one for one in self.storages.values() if self._may_have_backups(guest, one)]
+        listed, unsearched = [], []
+        for storage, answer in zip(storages, await each(read, storages), strict=True):
+            if isinstance(answer, NoAnswer):
+                unsearched.append(storage.storage)
+            else:
+                listed += [one for one in answer if (one.kind, one.vmid) == (guest.kind, guest.vmid)]
+        return sorted(listed, key=lambda one: one.at, reverse=True), unsearched
+
+    def _may_have_backups(self, guest: StoredGuest, storage: StorageDefinition) -> bool:
+        if "backup" not in storage.content.split(","):
+            return False
+        if storage.is_shared:
+            return True
+        is_gone = self._old(guest.node).place_of_storage(storage) is Place.SYSTEM_DISK
+        return storage.is_on(guest.node) and (guest.node in self.view.online or not is_gone)
+
+    def _readers(self, guest: StoredGuest, storage: StorageDefinition) -> list[str]:
+        """The guest's own node is the best one, because a restore reads the backup there."""
+        nodes = [one for one in self.view.online if storage.is_on(one) and not storage.disable]
+        if guest.node in nodes:
+            return [guest.node]
+        return nodes if storage.is_shared and not self._is_served_by_dead(storage) else []
+
+    async def _open_backup(
+        self, guest: StoredGuest, storage: StorageDefinition, listed: backups.ListedBackup
+    ) -> Backup | str:
+        """Or why it is not fit."""
+        content = await self.witnesses.ask(self._readers(guest, storage), backups.read_content, listed)
+        if isinstance(content, NoAnswer):
+            return f"it cannot be read ({content.reason})"
+        return backups.why_unfit(content, guest) or Backup(listed.volume, listed.at, content.holds)
+
+    async def _obstacle(self, guest: StoredGuest, storage: StorageDefinition) -> str:
+        if not storage.is_on(guest.node):
+            return f"To restore it, make the storage {storage.storage} available on {guest.node}."
+        rules = await self.witnesses.ask(self.view.online, backups.read_id_rules)
+        if isinstance(rules, NoAnswer):
+            return f"provd could not read the options of the datacenter ({rules.reason})."
+        return backups.why_id_is_refused(rules, guest.vmid)

@@ -2,14 +2,25 @@
 
 import json
 
-from provd.domain.cluster.replacement import Replacement
+from provd.domain.cluster.replacement import FormerHost, Replacement
 from provd.domain.hosts import HostId, OperationId
 from provd.store.database import Db
 from provd.store.machines.hardware import PARSER, to_json
 
 
 def put(db: Db, operation_id: OperationId, replacement: Replacement) -> None:
-    db.execute("INSERT INTO replacements VALUES (?, ?)", (operation_id, to_json(replacement)))
+    query = "INSERT INTO replacements (operation_id, replacement) VALUES (?, ?)"
+    db.execute(query, (operation_id, to_json(replacement)))
+
+
+def set_former(db: Db, operation_id: OperationId, former: FormerHost) -> None:
+    db.execute("UPDATE replacements SET former = ? WHERE operation_id = ?", (to_json(former), operation_id))
+
+
+def former(db: Db, operation_id: OperationId) -> FormerHost | None:
+    """None: the operation has not changed its host, or an earlier release has."""
+    row = db.execute("SELECT former FROM replacements WHERE operation_id = ?", (operation_id,)).fetchone()
+    return PARSER.structure(json.loads(row["former"]), FormerHost) if row and row["former"] else None
 
 
 def of_host(db: Db, host_id: HostId) -> list[Replacement]:

@@ -25,10 +25,12 @@ from provd.web.cluster.updates import member_view
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.boot_once import boot_once_view
 from provd.web.hosts.boot_trail import trail_view
+from provd.web.hosts.guest_tasks import guest_tasks_view
 from provd.web.hosts.host_cards import installation, inventory, machine_view
 from provd.web.hosts.host_status import Facts, blocked, outlook
 from provd.web.hosts.host_views import delay_of, lacks_password, needs_password, one_host
 from provd.web.hosts.machine_questions import questions
+from provd.web.hosts.removal import ends_replacement, forgets
 from provd.web.hosts.running_system import running_system
 from provd.web.hosts.snapshots import snapshots_view
 from provd.web.json_views import View, activity_view, operation_view
@@ -81,6 +83,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             restore=_preselected_restore(parts, host),
             snapshots=snapshots_view(parts, host),
             leftovers=leftovers_view(parts, host),
+            guest_tasks=guest_tasks_view(parts, host),
+            forgets=forgets(parts, host),
+            ends_replacement=ends_replacement(parts, host),
             pending=member_view(parts, host),
             outlook=summary,
             note=summary.why or ("" if is_reason else note),

@@ -7,12 +7,15 @@ from attrs import frozen
 from quart import Blueprint, Response
 
 from provd.domain.errors import ClusterFailed, Conflict
-from provd.domain.hosts import HostId
+from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Guests, Kind
 from provd.domain.text.secrets import Secret
 from provd.operations.wipe import check_can_go
+from provd.store import leftovers, operations
+from provd.store.cluster import guest_tasks, maintenance, snapshots
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.host_views import check_password
+from provd.web.hosts.snapshots import snapshots_view
 from provd.web.http.endpoints import endpoint
 from provd.web.rendering import fragment, wants_fragment
 
@@ -22,6 +25,8 @@ class RemovalCheckRequest:
     cluster_password: Secret | None = None
     wipe: bool = False
     """Its disks are to be erased too."""
+    keep: bool = False
+    """Check a removal from provd only, as with `cluster=keep`."""
 
 
 class RemovalView(TypedDict):
@@ -39,6 +44,10 @@ class RemovalView(TypedDict):
     spare_votes: int | None
     """How many votes these can lose afterwards."""
     steps: Sequence[str]
+    forgets: Sequence[str]
+    """What provd deletes or no longer looks after, as sentences."""
+    ends_replacement: bool
+    """It does not run in the cluster, and provd deletes the snapshots that its replacement needs."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -47,7 +56,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.post("/api/hosts/<id:host_id>/removal-check")
     @endpoint
     async def check_removal(host_id: HostId, body: RemovalCheckRequest) -> RemovalView | Response:
-        """Check what removing a host with `cluster=remove` would do. Changes nothing."""
+        """Check what removing a host would do. Changes nothing."""
         await check_password(parts, host_id, body.cluster_password)
         view = await removal_view(parts, host_id, body)
         if wants_fragment():
@@ -55,6 +64,31 @@ def blueprint(parts: Parts) -> Blueprint:
         return view
 
     return routes
+
+
+def forgets(parts: Parts, host: Host) -> list[str]:
+    saved, read, name = snapshots_view(parts, host), parts.store.read, host.hostname
+    sentences = []
+    if saved["snapshots"]:
+        sentences.append("provd deletes its snapshots, which a replacement needs.")
+    if saved["archives"]:
+        sentences.append(
+            "provd deletes the archives of its rebuilds, which may have the only copy of files of the old "
+            f"system: see `provd host files {name}`."
+        )
+    if read(lambda db: maintenance.is_on(db, host.id)):
+        sentences.append(f"{name} is in maintenance. provd does not end that, and brings no guest back.")
+    if left := read(lambda db: leftovers.of(db, host.id)):
+        sentences.append(f"provd forgets what is left to do: {' '.join(one.message for one in left)}")
+    if waiting := ", ".join(str(one.vmid) for one in read(lambda db: guest_tasks.of(db, host.id))):
+        sentences.append(f"provd forgets that these guests need attention: {waiting}.")
+    return sentences
+
+
+def ends_replacement(parts: Parts, host: Host) -> bool:
+    """A member that provd has not seen online may be dead."""
+    has_snapshot = parts.store.read(lambda db: snapshots.latest(db, host.id)) is not None
+    return has_snapshot and not parts.cluster_monitor.has_online(host.hostname)
 
 
 async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckRequest) -> RemovalView:
@@ -68,7 +102,12 @@ async def removal_view(parts: Parts, host_id: HostId, request: RemovalCheckReque
         remaining=[],
         spare_votes=None,
         steps=[],
+        forgets=forgets(parts, host),
+        ends_replacement=ends_replacement(parts, host),
     )
+    if request.keep:
+        busy = parts.store.read(lambda db: operations.busy(db, host))
+        return {**view, "problem": busy, "member": await parts.decommission_starter.is_member(host)}
     try:
         check_can_go(host, parts.protection)
         options, survey = await parts.decommission_starter.check(

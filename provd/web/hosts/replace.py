@@ -6,7 +6,7 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, g
 
 from provd.domain.checks import Result
-from provd.domain.cluster.fates import Fate
+from provd.domain.cluster.fates import Fate, GuestFate, Place
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.recognition import stable_name
 from provd.domain.hosts import Host, HostId
@@ -24,6 +24,7 @@ from provd.store import hosts
 from provd.store.cluster import member_machines, snapshots
 from provd.store.database import Db
 from provd.web.daemon_parts import Parts
+from provd.web.hosts import guest_tasks
 from provd.web.hosts.host_views import check_password, needs_password
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
@@ -39,6 +40,16 @@ class CardMappingView(TypedDict):
     """The network of the old system needs it."""
 
 
+class VolumeFateView(TypedDict):
+    key: str
+    volume: str
+    place: Place
+    message: str
+    in_replica: bool | None
+    """None: provd has found no replica."""
+    in_backup: bool | None
+
+
 class GuestFateView(TypedDict):
     vmid: int
     name: str
@@ -46,6 +57,9 @@ class GuestFateView(TypedDict):
     message: str
     backup: str | None
     """What `restore_guests` would restore."""
+    replica: str | None
+    """The member on which provd can start it from a replica."""
+    volumes: Sequence[VolumeFateView]
 
 
 class ReplacementView(TypedDict):
@@ -105,20 +119,34 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
             for one in disks
             if (serial := stable_name(one, disks))
         },
-        "guests": [
-            {
-                "vmid": one.vmid,
-                "name": one.name,
-                "fate": one.fate,
-                "message": one.message,
-                "backup": one.backup.volume if one.backup is not None else None,
-            }
-            for one in (() if isinstance(facts.guests, str) else facts.guests)
-        ],
+        "guests": [] if isinstance(facts.guests, str) else [_fate_view(one) for one in facts.guests],
         "needs_word": not is_alive and facts.life.power is not PowerState.OFF,
         "needs_lower_votes": facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name)),
         "untested": [Untested(one.name) for one in report.checks if one.needs_consent],
         "steps": [row.title for row in plan],
+    }
+
+
+def _fate_view(found: GuestFate) -> GuestFateView:
+    guest = found.guest
+    return {
+        "vmid": guest.vmid,
+        "name": guest.name,
+        "fate": found.fate,
+        "message": found.message,
+        "backup": found.backup.volume if found.backup is not None else None,
+        "replica": found.replica.node if found.replica is not None else None,
+        "volumes": [
+            {
+                "key": one.key,
+                "volume": one.name,
+                "place": one.place,
+                "message": f"{one}.",
+                "in_replica": one.key in guest.replica.holds if guest.replica is not None else None,
+                "in_backup": one.key in guest.backup.holds if guest.backup is not None else None,
+            }
+            for one in guest.volumes
+        ],
     }
 
 
@@ -165,6 +193,7 @@ def blueprint(parts: Parts) -> Blueprint:
             "hosts/host/replace-form.html",
             replacement=view,
             name=facts.name,
+            now=rfc3339(report.at),
             asked=body,
             machines=parts.store.read(lambda db: _machines(db, facts.host)),
             server_types=list(parts.server_types.current),
@@ -173,4 +202,5 @@ def blueprint(parts: Parts) -> Blueprint:
             existing_node=parts.cluster_access.section.existing_node,
         )
 
+    guest_tasks.add_routes(api, parts)
     return api

@@ -15,6 +15,7 @@ from provd.store.cluster import maintenance, snapshots
 from provd.store.database import now
 from provd.store.machines import wipes
 from provd.web.daemon_parts import Parts
+from provd.web.hosts.guest_tasks import guest_tasks_view
 from provd.web.hosts.host_views import lacks_password
 from provd.web.operations.installer_log import installer_log_view
 from provd.web.operations.leftovers import leftovers_view
@@ -40,6 +41,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     return {
         "installer": installer,
         "leftovers": leftovers_view(parts, host) if host is not None and newer is None else None,
+        "guest_tasks": guest_tasks_view(parts, host) if host and not newer and not operation.active else None,
         "in_maintenance": host is not None and read(lambda db: maintenance.is_on(db, host.id)),
         "steps": phases(operation, parts.sequencer.rows(operation)),
         "wipe": certificate(operation, wipe) if wipe is not None else None,

@@ -42,8 +42,12 @@ def members(tmp_path):
     return Members(tmp_path)
 
 
+async def no_obstacle():
+    return ""
+
+
 async def test_corosync_reloads_once_after_all_members_have_the_same_new_key(members, tmp_path):
-    await renew_key(members, list(members.roots))
+    await renew_key(members, list(members.roots), no_obstacle)
     [(name, key, mode)] = members.files()
     assert (name, len(key), mode) == ("authkey", 256, 0o400)
     assert members.reloads() == ["corosync-cfgtool -R"]
@@ -53,7 +57,7 @@ async def test_corosync_reloads_once_after_all_members_have_the_same_new_key(mem
 async def test_no_key_changes_if_a_member_does_not_answer(members):
     members.unreachable = {"pve4"}
     with pytest.raises(ClusterFailed, match="pve4"):
-        await renew_key(members, list(members.roots))
+        await renew_key(members, list(members.roots), no_obstacle)
     assert {root.read(KEY) for root in members.roots.values()} == {OLD}
     assert members.reloads() == []
 
@@ -61,7 +65,7 @@ async def test_no_key_changes_if_a_member_does_not_answer(members):
 async def test_the_others_get_the_old_key_back_if_one_cannot_take_the_new_one(members):
     members.roots["pve2"].program("mv", "echo 'Read-only file system' >&2; exit 1")
     with pytest.raises(ClusterFailed, match="pve2: Read-only file system"):
-        await renew_key(members, list(members.roots))
+        await renew_key(members, list(members.roots), no_obstacle)
     assert members.files() == {("authkey", OLD.encode(), 0o400)}
     assert members.reloads() == []
 
@@ -71,7 +75,7 @@ async def test_another_attempt_repairs_an_interrupted_exchange(members):
     (members.roots["pve1"].root / KEY).unlink()
     members.roots["pve1"].put(KEY, "of the interrupted attempt")
     members.roots["pve2"].put(f"{KEY}.provd-new", "of the interrupted attempt", 0o400)
-    await renew_key(members, list(members.roots))
+    await renew_key(members, list(members.roots), no_obstacle)
     [(name, key, _)] = members.files()
     assert (name, len(key)) == ("authkey", 256)
 
@@ -83,3 +87,17 @@ async def test_another_attempt_repairs_an_interrupted_exchange(members):
 async def test_a_key_counts_only_if_corosync_authenticates(members, totem, expected):
     members.roots["pve1"].put("etc/corosync/corosync.conf", f"totem {{\n  {totem}\n}}\n")
     assert await uses_key(members, avoid="pve3") is expected
+
+
+async def test_the_key_stays_if_the_last_look_after_the_logins_objects(members):
+    def files():
+        return {name: root.files("usr", "run") for name, root in members.roots.items()}
+
+    async def look():
+        assert all("etc/corosync/authkey.provd-new" in one for one in files().values())
+        return "pve3 runs again"
+
+    before = files()
+    with pytest.raises(ClusterFailed, match="runs again"):
+        await renew_key(members, list(members.roots), look)
+    assert files() == before

@@ -1,9 +1,9 @@
 """What provd reads, removes and restores after a node has died, run by real shells."""
 
-import json
 from datetime import UTC, datetime
 
 import pytest
+from attrs import evolve
 
 from fake_root import FakeRoot
 from provd.cluster.replace import commands, remains
@@ -58,7 +58,31 @@ async def test_only_the_dead_daemons_leave_ceph_conf(node, address, before, afte
     for _ in range(2):
         assert (await node.run(commands.forget_ceph_command(["mon.pve3", "mds.fast"]))).exit_status == 0
         assert node.read("etc/pve/ceph.conf") == f"[global]\n\tmon_host = {after}\n\n{kept}"
-    assert node.calls()[:2] == ["ceph mon remove pve3", "ceph auth rm mds.fast"]
+    assert node.calls()[1:3] == ["ceph mon remove pve3", "ceph auth rm mds.fast"]
+
+
+async def test_all_addresses_of_the_dead_monitor_leave_ceph_conf(node):
+    conf = "[global]\n\tmon_host = {}\n"
+    dead = "[mon.pve3]\n\tpublic_addr = fd00::3\n"
+    node.put("etc/pve/ceph.conf", conf.format("fd00::1 10.0.0.1 fd00::3 10.0.0.3") + dead)
+    row = "{0}: [v2:[fd00::{0}]:3300/0,v1:[fd00::{0}]:6789/0,v2:10.0.0.{0}:3300/0] mon.pve{0}"
+    node.program("ceph", f"echo 'epoch 3\n{row.format(1)}\n{row.format(3)}'")
+    assert (await node.run(commands.forget_ceph_command(["mon.pve3"]))).exit_status == 0
+    assert node.read("etc/pve/ceph.conf") == conf.format("fd00::1 10.0.0.1")
+
+
+async def test_a_guest_moves_to_its_replica_without_what_that_lacks_unless_it_has_changed(node):
+    text = f"{CONTAINER}mp1: /srv,mp=/a\nmp10: x:y\n[snap]\nmp1: /srv,mp=/a\n"
+    node.put(CONFIG, text)
+    node.program("hostname", "echo pve2")
+    [guest] = await remains.read_guests(node.run, "pve3")
+    assert (await node.run(commands.take_over_command(evolve(guest, checksum="1 2"), []))).exit_status == 1
+    assert (await node.run(commands.take_over_command(guest, ["mp1"]))).exit_status == 0
+    new = CONFIG.replace("pve3", "pve2")
+    assert node.files("usr", "run", "var") == {
+        new: text.replace("mp1:", "#mp1:", 1),
+        f"{new}.before-replica": text,
+    }
 
 
 async def test_guests_are_found_on_the_node_and_by_their_ids(node):
@@ -70,23 +94,6 @@ async def test_guests_are_found_on_the_node_and_by_their_ids(node):
         (100, "qemu", "pve1", "dns", ["scsi0"]),
         (101, "lxc", "pve3", "files", ["rootfs"]),
     ]
-
-
-async def test_the_newest_backup_of_each_guest_counts(node):
-    listed = {
-        "nas:backup/vzdump-qemu-100-2026_01_02-03_00_00.vma.zst": 2000,
-        "nas:backup/vzdump-qemu-100-2026_01_01-03_00_00.vma.zst": 1000,
-        "nas:backup/ct/100/2026-01-03T03:00:00Z": 3000,
-        "nas:backup/renamed.vma": 4000,
-    }
-    rows = [{"ctime": at, "notes": '"volid":"x', "volid": volume} for volume, at in listed.items()]
-    node.put("listed", json.dumps(rows, separators=(",", ":")))
-    node.program("pvesh", 'cat "$PROVD_ROOT/listed"')
-    found = await remains.read_backups(node.run, "nas")
-    assert {key: listed[one.volume] for key, one in found.items()} == {
-        ("qemu", 100): 2000,
-        ("lxc", 100): 3000,
-    }
 
 
 async def test_a_storage_that_cannot_be_listed_is_not_empty(node):
@@ -102,7 +109,9 @@ async def test_a_replica_is_as_old_as_its_last_snapshot(node):
         "vm-7-disk-0@mine",
     ]
     node.program("zfs", f"printf 'rpool/data/%s\\n' {' '.join(names)}")
-    assert await remains.read_replicas(node.run) == {"vm-100-disk-0": datetime.fromtimestamp(1000, UTC)}
+    assert await remains.read_replicas(node.run) == {
+        "rpool/data/vm-100-disk-0": datetime.fromtimestamp(1000, UTC)
+    }
 
 
 async def restore(node):

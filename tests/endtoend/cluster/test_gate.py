@@ -25,7 +25,7 @@ LAST_LOOKS = ("release", "restart_member", "confirm_empty", "confirm_dead")
 HOLDS = "the test holds this step"
 
 
-def hold_last_looks(file):
+def hold_last_looks(file, names=LAST_LOOKS):
     """Runs in the process of the daemon. A step with the last look begins once `file` is gone."""
 
     async def take(step, context):
@@ -36,7 +36,7 @@ def hold_last_looks(file):
         return await step.do(context)
 
     def held(phase):
-        steps = [evolve(one, do=partial(take, one)) if one.name in LAST_LOOKS else one for one in phase.steps]
+        steps = [evolve(one, do=partial(take, one)) if one.name in names else one for one in phase.steps]
         return evolve(phase, steps=steps)
 
     membership_lock.RETRY_SECONDS = 0.1

@@ -64,7 +64,7 @@ async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
         with world.cluster.edit() as state:
             state.guests[0].node = state.ha_resources[0].node = "pve1"
             for guest in state.guests[2:]:
-                guest.lost = [guest.config["scsi0"]]
+                guest.status, guest.lost = "stopped", [guest.config["scsi0"]]
 
         new = world.machine(4, hardware=evolve(nuc(NICS[0].mac, "127.77.1.4"), nics=NICS))
         request = {**word, "mac": new.mac, "serial": new.serial}

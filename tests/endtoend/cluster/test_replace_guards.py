@@ -3,12 +3,14 @@
 import sqlite3
 import time
 from contextlib import asynccontextmanager, closing
+from functools import partial
 
 import pytest
 
 from deploy.lab.cluster.state import Guest, Storage
-from endtoend.cluster.test_gate import HOLDS, hold  # noqa: F401
+from endtoend.cluster.test_gate import HOLDS, hold, hold_last_looks  # noqa: F401
 from endtoend.cluster.test_members import cluster_with
+from endtoend.forked import start_provd
 from provd.domain.activity import Event
 from timeouts import TIMEOUT
 
@@ -62,6 +64,33 @@ async def test_nothing_changes_if_the_old_system_runs_again(tmp_path, release):
         assert world.rows("SELECT * FROM leftovers") == []
 
 
+@pytest.mark.parametrize("step", ["renew_key", "remove_dead"])
+async def test_an_old_system_that_returns_late_ends_the_replacement(tmp_path, monkeypatch, step):
+    """Before the new key, the host becomes its old machine again."""
+    held = tmp_path / "hold"
+    held.touch()
+    monkeypatch.setattr(
+        "endtoend.world.start_provd", partial(start_provd, before=partial(hold_last_looks, held, {step}))
+    )
+    spare = "02:00:00:00:09:09"
+    request = {"mac": spare, "cards": {}, "disks": ["SPARE1234"], "force": ["cards"]}
+    async with held_replacement(tmp_path, **request) as (world, machine, host, operation):
+        path = f"/api/hosts/{host['id']}"
+        assert (await world.host(host))["mac"] == spare
+        await world.power_on_member(machine)
+        held.unlink()
+        assert "runs again" in (await world.until_over(operation))["cause"]
+        assert "pve3" in world.member_states()
+        now = await world.host(host)
+        if step == "remove_dead":
+            assert now["mac"] == spare
+            return
+        assert (now["mac"], now["options"].get("disks")) == (host["mac"], host["options"].get("disks"))
+        assert world.rows("SELECT * FROM leftovers") == []
+        await world.call("POST", f"{path}/ready")
+        assert (await world.call("POST", f"{path}/snapshots"))["error"] is None
+
+
 async def test_it_waits_while_the_cluster_has_no_quorum(tmp_path, release):
     async with held_replacement(tmp_path) as (world, _, host, operation):
         await world.member_down("pve2")
@@ -76,7 +105,7 @@ async def test_a_guest_that_has_a_disk_again_is_not_restored(tmp_path, release):
         with world.cluster.edit() as state:
             state.guests[0].lost = [DISKS["scsi0"]]
         release()
-        assert "its disk scsi1 exists" in (await install(world, machine, host, operation))["restore_guests"]
+        assert "disks may be left" in (await install(world, machine, host, operation))["restore_guests"]
         assert world.cluster.read().guests[0].lost == [DISKS["scsi0"]]
 
 

@@ -6,7 +6,7 @@ from contextlib import closing
 import trio
 
 from deploy.lab.cluster import qdevice, versions
-from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob
+from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from deploy.lab.machine import data_disks, packages
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Phase
@@ -137,6 +137,8 @@ class Rebuild(Scenario):
 
 
 class Rejoin(Rebuild):
+    lacks = frozenset({"restore_guests"})
+
     async def prepare(self):
         if not (await self.host())["retry_until"]:
             self.break_step("log_in", "fail")
@@ -204,6 +206,40 @@ class Repair(Rebuild):
 
     async def start(self):
         await self.post("repair")
+
+
+class Guests(Scenario):
+    """The disk of a guest has died while the member was offline. It has a backup."""
+
+    async def set_up(self):
+        await super().set_up()
+        backups = {"nas:backup/vzdump-qemu-102-2026_01_01-03_00_00.vma.zst": 1e9}
+        with self.world.cluster.edit() as state:
+            state.storages.append(
+                Storage(storage="nas", type="nfs", content="images,backup", shared=True, backups=backups)
+            )
+            state.guests.append(Guest(vmid=102, node=NAME, config={"scsi0": "nas:vm-102-disk-0"}))
+
+    async def prepare(self):
+        world = self.world
+        with world.cluster.edit() as state:
+            state.guests[-1].status, state.guests[-1].lost = "stopped", ["nas:vm-102-disk-0"]
+            state.nodes[NAME].online = False
+        await world.call("POST", f"{HOST}/guests/check")
+        with world.cluster.edit() as state:
+            state.nodes[NAME].online = True
+        await world.call("POST", f"{HOST}/guests/check")
+        world.begun = len(world.cluster.history())
+
+    async def start(self):
+        await self.post("guests", {"guests": [{"vmid": 102, "action": "restore", "start": True}]})
+
+    async def recover(self):
+        if (await self.world.call("GET", f"{HOST}/guests"))["guests"]:
+            await self.start()
+            await self.wait()
+        guest = self.world.cluster.read().guests[-1]
+        assert (guest.status, guest.lost) == ("running", [])
 
 
 class Profile(Repair):
@@ -393,4 +429,5 @@ SCENARIOS = {
     Kind.RESTART: Restart,
     Kind.MAINTENANCE: Maintenance,
     Kind.RETURN: Return,
+    Kind.GUESTS: Guests,
 }

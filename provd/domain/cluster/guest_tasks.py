@@ -1,0 +1,97 @@
+"""What remains to be done for the guests of a member that has died."""
+
+from datetime import datetime
+from enum import StrEnum
+
+from attrs import frozen
+
+from provd.domain.cluster.fates import Fate, GuestFate
+
+
+class GuestAction(StrEnum):
+    START = "start"
+    REPLICA = "replica"
+    """Move its configuration to the member with its replica, and start it there."""
+    RESTORE = "restore"
+
+
+@frozen(kw_only=True)
+class GuestOrder:
+    vmid: int
+    action: GuestAction
+    backup: str = ""
+    """The volume ID for `restore`. Default: the newest verified backup at that time."""
+    start: bool = False
+    """Start it after `restore`."""
+    without: tuple[str, ...] = ()
+    """It may start without the data of these volumes, like `mp0`, which its replica or backup lacks."""
+
+
+@frozen(kw_only=True)
+class GuestOrders:
+    guests: tuple[GuestOrder, ...]
+    old_system_is_off: bool = False
+    """Your word that the offline member is off and stays off. Needed unless a power driver reports it."""
+
+
+@frozen(kw_only=True)
+class Finding:
+    """What provd has seen at its last look. The empty values mean that there is no such action."""
+
+    name: str
+    node: str
+    fate: Fate
+    message: str
+    is_node_online: bool
+    is_template: bool
+    actions: tuple[GuestAction, ...]
+    backup: str = ""
+    backup_lacks: tuple[str, ...] = ()
+    replica: str = ""
+    """The member that has it."""
+    replica_lacks: tuple[str, ...] = ()
+
+
+@frozen(kw_only=True)
+class GuestTask:
+    vmid: int
+    finding: Finding
+    checked_at: datetime
+    came_without: tuple[str, ...]
+    """The volumes whose data the backup or replica lacked from which provd has brought it back."""
+    is_provisional: bool
+    """The member was only offline. If it comes back with the guest's disks, nothing is left to do."""
+
+
+def finding_of(found: GuestFate) -> Finding:
+    guest, replica = found.guest, found.replica
+    backup = found.backup if guest.is_node_online else None
+    possible = {
+        GuestAction.START: guest.is_whole and guest.is_node_online and not guest.is_template,
+        GuestAction.REPLICA: replica is not None,
+        GuestAction.RESTORE: backup is not None,
+    }
+    return Finding(
+        name=guest.name,
+        node=guest.node,
+        fate=found.fate,
+        message=found.message,
+        is_node_online=guest.is_node_online,
+        is_template=guest.is_template,
+        actions=tuple(action for action in GuestAction if possible[action]),
+        backup=backup.volume if backup else "",
+        backup_lacks=guest.backup_lacks if backup else (),
+        replica=replica.node if replica else "",
+        replica_lacks=guest.replica_lacks if replica else (),
+    )
+
+
+def is_open(found: GuestFate, task: GuestTask | None) -> bool:
+    """Whether the guest belongs on the list. `task` is its entry, if it has one."""
+    guest = found.guest
+    if guest.runs or (guest.is_whole and guest.is_template):
+        return False
+    if task is None:
+        return found.fate is not Fate.MOVED
+    is_back = guest.is_whole and guest.is_node_online and not guest.has_moved
+    return not (task.is_provisional and is_back)

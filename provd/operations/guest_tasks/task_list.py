@@ -1,0 +1,97 @@
+"""Keeps the list of a host's guests that need something in step with the cluster."""
+
+from collections.abc import Collection, Sequence
+from functools import partial
+
+from attrs import evolve, frozen
+
+from provd.domain.activity import Event, NewActivity
+from provd.domain.cluster.fates import GuestFate
+from provd.domain.cluster.guest_tasks import finding_of, is_open
+from provd.domain.errors import Conflict, NotFound
+from provd.domain.hosts import Host, HostId
+from provd.preflight.replacement.collect import dead_node
+from provd.preflight.replacement.guests import read_fates
+from provd.preflight.replacement.witnesses import ClusterView, run_on
+from provd.profile.old_system import OldSystem
+from provd.store import hosts, operations
+from provd.store.cluster import guest_tasks, snapshots
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+
+
+def record(
+    change: Change, host_id: HostId, fates: Sequence[GuestFate], *, adds: bool, provisional: bool = False
+) -> None:
+    """Without `adds`, only guests that are on the list count."""
+    tasks = {one.vmid: one for one in guest_tasks.of(change.db, host_id)}
+    for found in fates:
+        vmid, task = found.guest.vmid, tasks.get(found.guest.vmid)
+        if task is not None and not provisional:
+            task = evolve(task, is_provisional=False)
+        if not is_open(found, task):
+            guest_tasks.remove(change.db, host_id, vmid)
+        elif (task is None and adds) or (task is not None and not found.guest.is_unfinished):
+            guest_tasks.put(change.db, host_id, vmid, finding_of(found), change.at, provisional=provisional)
+
+
+def known_guests(db: Db, host_id: HostId) -> Collection[int]:
+    """Those on the list, and those that the host had at its last snapshot."""
+    snapshot = snapshots.pinned(db, host_id) or snapshots.latest(db, host_id)
+    return {*(one.vmid for one in guest_tasks.of(db, host_id)), *(snapshot.facts.guests if snapshot else ())}
+
+
+@frozen(eq=False)
+class TaskList:
+    fleet: Fleet
+    old_system: OldSystem
+
+    async def refresh(self, host_id: HostId, *, adds: bool) -> None:
+        """With `adds`, the guests of a member that is offline get on the list.
+
+        Raises `ClusterFailed`, and `Conflict` during an operation.
+        """
+        host, read = self.fleet.host(host_id), self.fleet.store.read
+        last = read(partial(_last_operation, host=host))
+        if not adds and not read(lambda db: guest_tasks.of(db, host_id)):
+            return
+        view = await ClusterView.read(self.old_system.admin)
+        member = view.cluster.node(host.hostname) if view.cluster is not None else None
+        is_offline = member is None or not member.online
+        fates: Sequence[GuestFate] = ()
+        if is_offline or read(lambda db: guest_tasks.of(db, host_id)):
+            fates = await read_fates(
+                partial(run_on, self.old_system.admin),
+                view,
+                member.name if member is not None else host.hostname,
+                read(lambda db: known_guests(db, host_id)),
+                dead=await dead_node(self.old_system, host, member) if is_offline else None,
+            )
+
+        def write(change: Change) -> None:
+            if _last_operation(change.db, host) != last:
+                raise Conflict(f"an operation has changed {host.hostname} meanwhile")
+            guest_tasks.drop_settled(change.db, view.guests, view.at)
+            record(change, host_id, fates, adds=adds and is_offline, provisional=True)
+
+        await self.fleet.change(write)
+
+    async def dismiss(self, host_id: HostId, vmid: int, by: str) -> None:
+        """Raises `Conflict` and `NotFound`."""
+
+        def write(change: Change) -> None:
+            host = hosts.get(change.db, host_id)
+            _last_operation(change.db, host)
+            if not guest_tasks.remove(change.db, host_id, vmid):
+                raise NotFound(f"guest {vmid} is not on the list of {host.hostname}")
+            message = f"{by} dismissed guest {vmid} from the list of guests that need attention"
+            change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))
+
+        await self.fleet.change(write)
+
+
+def _last_operation(db: Db, host: Host) -> list[int]:
+    """Raises `Conflict` if it still runs."""
+    if busy := operations.busy(db, host):
+        raise Conflict(busy)
+    return [one.id for one in operations.latest(db, 1, host_id=host.id)]

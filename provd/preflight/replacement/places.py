@@ -1,0 +1,88 @@
+"""Tells from the snapshot of a dead member on which of its disks a volume was."""
+
+import re
+from collections.abc import Sequence
+
+from attrs import frozen
+
+from provd.cluster.replace.remains import StorageDefinition
+from provd.domain.cluster.fates import Place
+from provd.domain.disks.contents import RUNNING_SYSTEM, content
+from provd.domain.disks.names import BY_ID
+from provd.domain.disks.recognition import find_again, is_called, stable_name
+from provd.domain.machines.hardware import Disk
+from provd.profile.restore.changes import machine_of
+from provd.profile.restore.mounts import Devices, KeptDirectories
+from provd.profile.restore.settings import Settings
+
+
+@frozen
+class DeadNode:
+    settings: Settings | None = None
+    """None: there is no snapshot."""
+    new_disks: Sequence[Disk] | None = None
+    """Those of its next machine. None: provd has not seen them."""
+    addresses: frozenset[str] = frozenset()
+
+    def has_served(self, storage: StorageDefinition, node: str) -> bool:
+        server = (storage.server or storage.portal).lower()
+        host = re.sub(r"^\[(.*)\](:\d+)?$|^([^:]*):\d+$", r"\1\3", server)
+        return host in self.addresses or host.partition(".")[0] == node.lower()
+
+    def place_of_storage(self, storage: StorageDefinition) -> Place:
+        if self.settings is None:
+            return Place.UNKNOWN
+        if storage.vgname:
+            return self._of_holder(content("LVM2_member", storage.vgname), is_system=storage.vgname == "pve")
+        if storage.type == "zfspool":
+            return self._of_pool(self.settings, storage.pool)
+        return self.place_of_path(storage.path)
+
+    def place_of_path(self, path: str) -> Place:
+        old = self.settings
+        if old is None or not path.startswith("/"):
+            return Place.UNKNOWN
+        if not path.startswith("/dev/"):
+            return Place.DATA_DISK if KeptDirectories.of(old).has(path.strip("/")) else Place.SYSTEM_DISK
+        if Devices.of(old).is_erased(path):
+            return Place.SYSTEM_DISK
+        if path.startswith("/dev/zvol/"):
+            return self._of_pool(old, path.removeprefix("/dev/zvol/"))
+        machine = machine_of(old)
+        disks = machine.identity.disks if machine is not None else ()
+        named = [one for one in disks if is_called(one, whole_disk(path))]
+        return self._of_disks(named) if named else Place.UNKNOWN
+
+    def _of_pool(self, old: Settings, dataset: str) -> Place:
+        pool = dataset.partition("/")[0]
+        return self._of_holder(content("zfs_member", pool), is_system=pool == Devices.of(old).root_pool)
+
+    def _of_holder(self, holder: str, *, is_system: bool) -> Place:
+        """A pool or volume group can also be in a partition of the system disk."""
+        if is_system:
+            return Place.SYSTEM_DISK
+        machine = machine_of(self.settings) if self.settings is not None else None
+        if machine is None:
+            return Place.UNKNOWN
+        disks = [one for one in machine.identity.disks if holder in machine.contents.get(one.device, ())]
+        return self._of_disks(disks) if disks else Place.UNKNOWN
+
+    def _of_disks(self, disks: list[Disk]) -> Place:
+        machine = machine_of(self.settings) if self.settings is not None else None
+        assert machine is not None, "the disks are its own"
+        if all(RUNNING_SYSTEM in machine.contents.get(one.device, ()) for one in disks):
+            return Place.SYSTEM_DISK
+        missing = missing_disks(disks, machine.identity.disks, self.new_disks)
+        return Place.MISSING_DISK if missing == disks else Place.DATA_DISK
+
+
+def whole_disk(path: str) -> str:
+    """The link of the disk, for that of a partition."""
+    return re.sub(r"-part\d+$", "", path) if path.startswith(BY_ID) else path
+
+
+def missing_disks(wanted: Sequence[Disk], old: Sequence[Disk], new: Sequence[Disk] | None) -> list[Disk]:
+    """Those of the `old` machine that are certainly not in the `new` one."""
+    if new is None:
+        return []
+    return [one for one in wanted if stable_name(one, old) and not find_again(one, old, new, same_boot=False)]

@@ -1,0 +1,125 @@
+"""The running members, and questions to them. A question that hangs does not hold up or spoil another."""
+
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Sequence
+from datetime import datetime
+from functools import partial
+from typing import Any, Self, TypeVar, cast
+
+import trio
+from attrs import Factory, frozen
+
+from provd.cluster.changes import ClusterAdmin
+from provd.cluster.replace.remains import Run
+from provd.domain.cluster.cluster import Cluster, Guest, HaService, ReplicationJob, Survey
+from provd.domain.errors import ClusterFailed, SshFailed
+from provd.store.database import now
+from provd.system.ssh import Completed
+
+T = TypeVar("T")
+U = TypeVar("U")
+
+ANSWER_SECONDS = 45.0
+AT_ONCE = 6
+"""sshd drops connections while more than ten are logging in."""
+
+RunOn = Callable[[str, str], Awaitable[Completed]]
+"""Runs a command on the member with that name. Raises `SshFailed`."""
+
+
+async def run_on(admin: ClusterAdmin, node: str, command: str) -> Completed:
+    """Each command has its own login, because giving up on one can close its connection."""
+    async with admin.open_node(node) as session:
+        return await session.run(command)
+
+
+@frozen(kw_only=True)
+class ClusterView:
+    at: datetime
+    cluster: Cluster | None
+    guests: Sequence[Guest] = ()
+    services: Sequence[HaService] = ()
+    jobs: Sequence[ReplicationJob] | None = ()
+    """None: provd could not read them."""
+
+    @classmethod
+    def of(cls, survey: Survey) -> Self:
+        return cls(
+            at=survey.at,
+            cluster=survey.cluster,
+            guests=survey.guests or (),
+            services=survey.ha_services or (),
+            jobs=survey.replication,
+        )
+
+    @classmethod
+    async def read(cls, admin: ClusterAdmin) -> Self:
+        """Raises `ClusterFailed`."""
+        return cls(
+            at=now(),
+            cluster=await admin.cluster(None),
+            guests=await admin.guests(None, avoid=""),
+            services=await admin.services(None),
+            jobs=await admin.replication_jobs(None, avoid=""),
+        )
+
+    @property
+    def online(self) -> list[str]:
+        return [one.name for one in self.cluster.nodes if one.online] if self.cluster is not None else []
+
+    def service(self, vmid: int) -> HaService | None:
+        return next((one for one in self.services if one.vmid == vmid and one.state != "ignored"), None)
+
+    def jobs_of(self, vmid: int) -> list[ReplicationJob]:
+        return [job for job in self.jobs or () if job.guest == vmid]
+
+
+@frozen
+class NoAnswer:
+    reason: str
+
+
+@frozen(eq=False)
+class Witnesses:
+    """For one look at the cluster: it asks each question once."""
+
+    run_on: RunOn
+    _answers: dict[Hashable, object] = Factory(dict)
+    _asking: defaultdict[Hashable, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
+    _logins: trio.Semaphore = Factory(lambda: trio.Semaphore(AT_ONCE))
+
+    async def ask(
+        self, nodes: Sequence[str], read: Callable[..., Awaitable[T]], *arguments: Hashable
+    ) -> T | NoAnswer:
+        """`read(run, *arguments)` on the first of `nodes` that can be reached."""
+        key = (tuple(nodes), read, arguments)
+        async with self._asking[key]:
+            if key not in self._answers:
+                async with self._logins:
+                    self._answers[key] = await self._first(nodes, lambda run: read(run, *arguments))
+        return cast("T | NoAnswer", self._answers[key])
+
+    async def _first(self, nodes: Sequence[str], read: Callable[[Run], Awaitable[T]]) -> T | NoAnswer:
+        reason = "no running member has it"
+        for node in nodes:
+            try:
+                with trio.fail_after(ANSWER_SECONDS):
+                    return await read(partial(self.run_on, node))
+            except SshFailed as exc:
+                reason = str(exc)
+            except (ClusterFailed, trio.TooSlowError) as exc:
+                return NoAnswer(f"{node}: {str(exc) or 'no response in time'}")
+        return NoAnswer(reason)
+
+
+async def each(work: Callable[[T], Awaitable[U]], items: Iterable[T]) -> list[U]:
+    """All at once. The results are in the order of `items`."""
+    results: dict[int, Any] = {}
+
+    async def keep(number: int, item: T) -> None:
+        results[number] = await work(item)
+
+    async with trio.open_nursery() as nursery:
+        for number, item in enumerate(items):
+            nursery.start_soon(keep, number, item)
+    return [results[number] for number in sorted(results)]

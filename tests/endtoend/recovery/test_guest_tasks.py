@@ -1,0 +1,180 @@
+"""What remains to be done for the guests of a dead member, before and after its replacement."""
+
+import time
+from contextlib import asynccontextmanager
+
+from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
+from endtoend.cluster.test_members import cluster_with
+from endtoend.command import provd
+
+PATH = "/api/hosts/1/guests"
+CONFIGS = {
+    100: {"scsi0": "nas:vm-100-disk-0"},
+    101: {"scsi0": "pool:vm-101-disk-0", "scsi1": "pool:vm-101-disk-1,replicate=0"},
+    102: {"rootfs": "local-lvm:vm-102-disk-0", "mp0": "local-lvm:vm-102-disk-1,mp=/data"},
+    103: {"scsi0": "pool:vm-103-disk-0"},
+    104: {"scsi0": "local-lvm:vm-104-disk-0"},
+    105: {"scsi0": "nas:vm-105-disk-0"},
+    106: {"scsi0": "local-lvm:vm-106-disk-0"},
+}
+"""101 and 103 have replicas on pve2, and 102 has a backup."""
+
+
+def add_guests(cluster):
+    backups = {"nas:backup/vzdump-lxc-102-2026_01_01-03_00_00.tar.zst": time.time() - 3600}
+    with cluster.edit() as state:
+        state.storages += [
+            Storage(storage="local-lvm", type="lvmthin"),
+            Storage(storage="pool", type="zfspool"),
+            Storage(storage="nas", type="nfs", content="images,backup", shared=True, backups=backups),
+        ]
+        for vmid, config in CONFIGS.items():
+            kind = "lxc" if "rootfs" in config else "qemu"
+            guest = Guest(vmid=vmid, node="pve3", type=kind, status="stopped", config=config)
+            guest.lost = [one.partition(",")[0] for one in config.values() if not one.startswith("nas")]
+            state.guests.append(guest)
+            if vmid in (101, 103):
+                guest.replicas = {"pve2": {f"pool:vm-{vmid}-disk-0": time.time() - 300}}
+                state.replication.append(
+                    ReplicationJob(id=f"{vmid}-0", guest=vmid, source="pve3", target="pve2")
+                )
+
+
+@asynccontextmanager
+async def dead_member(directory):
+    async with cluster_with(directory, 3, members=2) as (world, [machine], [host]):
+        add_guests(world.cluster)
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await world.power_off(machine)
+        yield world, machine, host
+
+
+async def actions(world, query=""):
+    return {
+        one["vmid"]: one["actions"] for one in (await world.call("POST", f"{PATH}/check{query}"))["guests"]
+    }
+
+
+async def order(world, vmid, action, *, word=True, **more):
+    body = {"guests": [{"vmid": vmid, "action": action, **more}], "old_system_is_off": word}
+    return await world.until_over(await world.call("POST", PATH, body, expect=202))
+
+
+def guest(world, vmid):
+    return next(one for one in world.cluster.read().guests if one.vmid == vmid)
+
+
+async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_path):
+    async with dead_member(tmp_path) as (world, machine, _):
+        assert await actions(world, "?listed_only=true") == {}
+        assert await actions(world) == {vmid: ["replica"] if vmid in (101, 103) else [] for vmid in CONFIGS}
+        await world.call("POST", PATH, {"guests": [{"vmid": 102, "action": "restore"}]}, expect=409)
+        assert "may still run guests" in (await order(world, 103, "replica", word=False))["cause"]
+        assert "without the data of scsi1" in (await order(world, 101, "replica"))["cause"]
+        with world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:103", node="pve3", state="fence"))
+        file = world.cluster.pve / "nodes/pve3/qemu-server/101.conf"
+        before = file.read_text()
+        file.write_text(f"{before}net0: virtio=BC:24:11:00:00:01,bridge=vmbr7\n")
+        assert "HA is about to recover it" in (await order(world, 103, "replica"))["cause"]
+        assert (
+            "pve2 lacks the bridge vmbr7" in (await order(world, 101, "replica", without=["scsi1"]))["cause"]
+        )
+        file.write_text(before)
+        await world.member_down("pve1")
+        assert "quorum" in (await order(world, 101, "replica", without=["scsi1"]))["cause"]
+        await world.member_up("pve1")
+        assert {one.node for one in world.cluster.read().guests} == {"pve3"}
+
+        command = ("host", "guests", "pve3", "--from-replica", "101", "--old-system-is-off", "--wait", "-y")
+        refused = await provd(*command, config=world.lab.configuration)
+        assert (refused.status, "--accept-missing" in refused.err) == (1, True)
+        done = await provd(*command, "--accept-missing", config=world.lab.configuration)
+        assert done.status == 0, done.err
+        moved = guest(world, 101)
+        assert (moved.node, moved.status, list(moved.config)) == ("pve2", "running", ["scsi0"])
+        assert (world.cluster.pve / "nodes/pve2/qemu-server/101.conf.before-replica").read_text() == before
+        # The pool may have survived with newer data.
+        assert [job.disable for job in world.cluster.read().replication] == [True, False]
+        [left] = (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]
+        assert "101-0" in left["message"]
+
+        await world.power_on_member(machine)
+        assert await actions(world) == {102: ["restore"], 103: ["replica"], 104: [], 106: []}
+
+
+async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
+    async with dead_member(tmp_path) as (world, machine, host):
+        machine.replace_disk("nvme0n1", serial="NEWDISK1")
+        await world.call("PATCH", "/api/hosts/1", {"options": {"disks": ["DEADDISK1"]}})
+        plan = await world.call("POST", "/api/hosts/1/replace?dry_run=true", {"old_system_is_off": True})
+        dialog = await world.client.post(
+            "/api/hosts/1/replace?dry_run=true", json={}, headers={"X-Fragment": "1"}
+        )
+        assert "Its settings were saved" in dialog.text
+        assert "DEADDISK1" not in str(plan["checks"])
+        assert [one["in_backup"] for one in plan["guests"][2]["volumes"]] == [True, False]
+        operation = await world.call("POST", "/api/hosts/1/replace", {"old_system_is_off": True}, expect=202)
+        await world.until(host, "pxe_ready")
+        world.power_on(machine)
+        assert (await world.until_over(operation))["outcome"] == "done"
+        assert (await world.host(host))["options"]["disks"] == ["NEWDISK1"]
+        await world.kill()
+        await world.start()
+        assert [one["vmid"] for one in (await world.call("GET", PATH))["guests"]] == list(CONFIGS)
+        assert (await world.call("POST", "/api/hosts/1/snapshots"))["paused"] is None
+        for page in ("/hosts/1", f"/ops/{operation['id']}"):
+            assert "Start from its replica on pve2 without scsi1" in (await world.client.get(page)).text
+
+        with world.cluster.edit() as state:
+            state.guests[5].status = "running"
+            del state.guests[6]
+            state.ha_resources.append(HaResource(sid="vm:103", node="pve3", state="error"))
+        await world.call("DELETE", f"{PATH}/104", expect=204)
+        assert await actions(world) == {100: ["start"], 101: ["replica"], 102: ["restore"], 103: ["replica"]}
+
+        with world.cluster.edit() as state:
+            state.guests[0].lost = ["nas:vm-100-disk-0"]
+        assert "has not found all its disks" in (await order(world, 100, "start"))["cause"]
+
+        restore = await order(world, 102, "restore", start=True)
+        assert "without the data of mp0" in restore["cause"]
+        assert any("mp0 is empty" in line for line in await world.messages(restore))
+        listed = await provd("host", "guests", "pve3", config=world.lab.configuration)
+        assert "without the data of mp0.\n  provd host guests pve3 --start 102" in listed.out
+        assert (await order(world, 102, "start"))["outcome"] == "done"
+
+        assert (await order(world, 103, "replica", word=False))["outcome"] == "done"
+        cluster = world.cluster.read()
+        assert [(one.vmid, one.node) for one in cluster.guests[2:4] if one.status == "running"] == [
+            (102, "pve3"),
+            (103, "pve2"),
+        ]
+        assert (cluster.ha_resources[0].state, cluster.replication[1].disable) == ("started", False)
+        assert list(await actions(world)) == [100, 101]
+
+
+async def test_a_restore_does_not_let_replication_delete_the_replica(tmp_path):
+    async with dead_member(tmp_path) as (world, machine, _):
+        await actions(world)
+        await world.power_on_member(machine)
+        with world.cluster.edit() as state:
+            state.storages[-1].backups["nas:backup/vzdump-qemu-103-2026_01_01-03_00_00.vma"] = time.time()
+        assert (await actions(world))[103] == ["replica", "restore"]
+        assert (await order(world, 103, "restore", start=True))["outcome"] == "done"
+        assert (guest(world, 103).status, world.cluster.read().replication[1].disable) == ("running", True)
+
+
+async def test_a_removal_is_checked_first_and_names_what_provd_forgets(tmp_path):
+    async with dead_member(tmp_path) as (world, _, _):
+        await world.call("POST", "/api/cluster")
+        await actions(world)
+        unclear = await provd("host", "remove", "pve3", config=world.lab.configuration)
+        assert (unclear.status, "--cluster keep" in unclear.err) == (1, True)
+        assert 'id="remove-dead" required' in (await world.client.get("/hosts/1")).text
+        done = await provd(
+            "host", "remove", "pve3", "--cluster", "keep", "-y", config=world.lab.configuration
+        )
+        assert done.status == 0
+        assert "deletes its snapshots" in done.err
+        assert "need attention: 100, 101" in done.err
