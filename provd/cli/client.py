@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 import click
 
-from provd.cli.errors import Blocked, Failed, NotAccepted, Unreachable, WrongUse
+from provd.cli.errors import Blocked, Failed, NotAccepted, Unanswered, Unreachable, WrongUse
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import capitalized
 from provd.system.local_socket import SERVICE, socket_path
@@ -236,7 +236,7 @@ def problem_of(response: "Response") -> click.ClickException:
         return NotAccepted("The login is invalid or has expired. Run `provd login URL`, or set PROVD_TOKEN")
     if response.status_code in INVALID:
         return WrongUse(detail, document.get("errors", ()))
-    return Failed(detail)
+    return Unanswered(detail, document["field"]) if "field" in document else Failed(detail)
 
 
 def _query(query: dict[str, object]) -> dict[str, str] | None:

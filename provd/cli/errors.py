@@ -16,6 +16,14 @@ class Failed(click.ClickException):
     exit_code = 1
 
 
+class Unanswered(Failed):
+    """provd needs one more field in the request."""
+
+    def __init__(self, message: str, field: str) -> None:
+        super().__init__(message)
+        self.field = field
+
+
 class WrongUse(click.ClickException):
     """The arguments or the configuration are wrong."""
 

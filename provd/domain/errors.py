@@ -88,6 +88,14 @@ class Conflict(Refused):
     """It already exists, or another operation uses it."""
 
 
+class NeedsAnswer(Conflict):
+    """The same request can succeed with `field`, for which a dialog or command asks."""
+
+    def __init__(self, message: str, field: str) -> None:
+        super().__init__(message)
+        self.field = field
+
+
 class Invalid(Refused):
     """A value in the request is invalid. `field` names it if possible.
 

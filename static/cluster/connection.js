@@ -7,22 +7,28 @@ import { refresh } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
 
 const PATH = "/api/cluster/connection";
+// The parts of the dialog that appear when provd asks for their field.
+const QUESTIONS = { second_factor: "connect-second", create_cluster: "connect-single" };
 let member = null;
 
 wireForm("find-form", async ({ address }) => {
   member = await post(`${PATH}/fingerprint`, { address });
   setText(byId("connect-member"), member.address);
   setText(byId("connect-fingerprint"), member.fingerprint);
-  byId("connect-second").hidden = true;
+  for (const id of Object.values(QUESTIONS)) byId(id).hidden = true;
   openDialog(byId("connect-dialog"));
 });
 
-wireForm("connect-form", async ({ password, second_factor: code }) => {
+wireForm("connect-form", async ({ password, second_factor: code, create_cluster: name }) => {
   try {
-    await post(PATH, { ...member, password, second_factor: code || undefined });
+    await post(PATH, { ...member, password, second_factor: code || undefined, create_cluster: name || undefined });
   } catch (problem) {
-    if (problem.field === "second_factor") {
-      byId("connect-second").hidden = false;
+    if (problem.field in QUESTIONS) {
+      byId(QUESTIONS[problem.field]).hidden = false;
+      if (problem.status === 409) {
+        problem.message = "Fill this in to go on.";
+        byId("connect-code").value = ""; // A code works only once.
+      }
       // The password was right, so it need not be typed again after the form has cleared it.
       setTimeout(() => { byId("connect-password").value = password; });
     }

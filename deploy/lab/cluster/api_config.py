@@ -42,7 +42,7 @@ def apiversion(request: Request) -> Any:
 
 def nodes(request: Request) -> Any:
     """All values are strings, like in corosync.conf."""
-    if request.state.name is None:
+    if request.state.name is None and not (request.view.cluster.pve / "corosync.conf").exists():
         return []
     return [{"node": name, **_entry(name, node)} for name, node in sorted(request.state.nodes.items())]
 

@@ -192,9 +192,10 @@ def create_cluster(machine: Machine, name: str, link0: str) -> None:
     """Its own /etc/pve becomes that of the cluster."""
     cluster, own = cluster_of(machine), machine.read()
     shutil.copyfile(cluster.directory / "authkey", machine.path("/etc/corosync/authkey"))
-    shutil.copytree(machine.pve, cluster.pve, symlinks=True, dirs_exist_ok=True)
-    (cluster.pve / "local").unlink()
-    machine.mount_cluster(cluster.pve)
+    if not own.joined:  # A single node that a test starts with uses that directory already.
+        shutil.copytree(machine.pve, cluster.pve, symlinks=True, dirs_exist_ok=True)
+        (cluster.pve / "local").unlink()
+        machine.mount_cluster(cluster.pve)
     with machine.edit() as changed:
         changed.corosync = True
     with cluster.edit() as state:

@@ -5,17 +5,15 @@ import sys
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.errors import Blocked, WrongUse
-from provd.cli.output import confirm, output_option, password_option, print_json, print_table, yes_option
-
-PATH = "/api/cluster/connection"
+from provd.cli.errors import Blocked, Unanswered
+from provd.cli.onboarding.root_login import PATH, ask_login, login_options, with_login
+from provd.cli.output import confirm, output_option, print_json, print_table, yes_option
 
 
 @click.command()
 @click.argument("address")
-@click.option("--fingerprint", help="SHA-256 of the member's certificate. Default: show it, and ask.")
-@password_option
-@click.option("--second-factor", metavar="CODE", help="A TOTP code, a recovery key or a Yubico OTP.")
+@login_options
+@click.option("--create-cluster", metavar="NAME", help="Make a single node a cluster of one with this name.")
 @output_option
 @click.pass_obj
 def connect(
@@ -24,34 +22,22 @@ def connect(
     fingerprint: str | None,
     password: str | None,
     second_factor: str | None,
+    create_cluster: str | None,
     output: str,
 ) -> None:
     """Connect the cluster of the member at ADDRESS, and import its members.
 
     provd logs in as root@pam once, creates its own API token and SSH key, and does not keep the password.
     """
-    asks = sys.stdin.isatty()
-    if fingerprint is None:
-        found = client.post(f"{PATH}/fingerprint", {"address": address})
-        address, fingerprint = found["address"], found["fingerprint"]
-        shown = (
-            f"The certificate of {address} has the fingerprint\n  {fingerprint}\n"
-            "Compare it with the output of `pvenode cert info` on that member."
-        )
-        if not asks:
-            raise WrongUse(f"{shown} Then pass it with --fingerprint")
-        click.confirm(f"{shown} Is it the same?", abort=True, err=True)
-    if password is None:
-        if not asks:
-            raise WrongUse("Pass the password of root@pam with --password-file")
-        password = click.prompt("Password of root@pam", hide_input=True, err=True)
-    request = {"address": address, "fingerprint": fingerprint, "password": password}
+    login = ask_login(client, address, fingerprint, password, second_factor)
     try:
-        imported = client.post(PATH, {**request, "second_factor": second_factor})
-    except WrongUse as exc:
-        if not asks or second_factor or [one["path"] for one in exc.errors] != [["second_factor"]]:
+        imported = with_login(login, lambda: client.post(PATH, {**login, "create_cluster": create_cluster}))
+    except Unanswered as exc:
+        if not sys.stdin.isatty():
             raise
-        imported = client.post(PATH, {**request, "second_factor": click.prompt(exc.message, err=True)})
+        click.confirm(f"{exc.message.partition(' To agree')[0]} Continue?", abort=True, err=True)
+        name = click.prompt("Name of the cluster", "homelab", err=True)
+        imported = with_login(login, lambda: client.post(PATH, {**login, "create_cluster": name}))
     click.echo(f"Connected to the cluster {imported['cluster']}", err=True)
     print_members(imported, output)
 

@@ -4,6 +4,7 @@ No API call installs an SSH key, so the shell of the web interface does it. That
 SSH host keys, so the certificate that the operator has accepted vouches for them.
 """
 
+import math
 from collections.abc import Sequence
 
 import trio
@@ -12,6 +13,7 @@ from attrs import define, frozen
 from provd.cluster.api.member import Member
 from provd.cluster.api.root_shell import run_as_root
 from provd.cluster.connect.revoke import key_remains, user_remains
+from provd.cluster.connect.single_node import ClusterOfOne
 from provd.cluster.credentials import commands
 from provd.cluster.credentials.api_token import ApiToken
 from provd.cluster.ssh.key_removal import remove_key_command
@@ -42,6 +44,8 @@ class Grant:
     ssh: SshSection
     key: KeyPair
     user: str
+    new_cluster: ClusterOfOne | None = None
+    """It is created before the user. `undo` leaves it."""
     _may_have_key: bool = False
     _may_have_user: bool = False
 
@@ -66,6 +70,9 @@ class Grant:
     async def _add_token(self, host_keys: Sequence[str]) -> ApiToken:
         with trio.fail_after(LOGIN_SECONDS) as limit:
             async with connect(str(self.address), self.ssh.port, self.ssh.user, self.key, host_keys) as way:
+                limit.relative_deadline = math.inf
+                if self.new_cluster is not None:
+                    await self.new_cluster.create(self.root, way)
                 limit.relative_deadline = TOKEN_SECONDS
                 self._may_have_user = True
                 done = await way.run(commands.add_token_command(self.user))

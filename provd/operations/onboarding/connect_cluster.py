@@ -15,11 +15,13 @@ from provd.cluster.connect.address import read_fingerprint, resolve
 from provd.cluster.connect.grant import Grant, Granted
 from provd.cluster.connect.login import log_in
 from provd.cluster.connect.revoke import Revocation, key_remains, user_remains
+from provd.cluster.connect.single_node import ClusterOfOne
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.ssh.member_keys import MemberKeys
 from provd.config import fields
 from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.cluster.cluster import parse_cluster_name
 from provd.domain.errors import ClusterFailed, Conflict, SshFailed, StoreError
 from provd.domain.hosts import IPAddress
 from provd.domain.text.secrets import Secret
@@ -46,6 +48,8 @@ class ConnectRequest:
     """Of root@pam. provd does not keep it."""
     second_factor: Secret | None = None
     """A TOTP code, a recovery key or a Yubico OTP."""
+    create_cluster: Annotated[str, parse_cluster_name] | None = None
+    """If the node is in no cluster, provd makes it a cluster of one with this name."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -76,15 +80,21 @@ class ClusterConnector:
             address = await resolve(request.address, port)
             root = Member.at(str(address), port, client)
             await log_in(root, request.password, request.second_factor)
-            name = await _name_of_cluster(root)
+            name, new = await _cluster_of(root, request.create_cluster)
             user = self.access.own_user
             grant = Grant(
-                root=root, address=address, ssh=self.config.ssh, key=KeyPair.generate(user), user=user
+                root=root,
+                address=address,
+                ssh=self.config.ssh,
+                key=KeyPair.generate(user),
+                user=user,
+                new_cluster=new,
             )
             # If provd is killed, this says what it may have left. The next attempt replaces both.
             await self._note(
                 Event.CLUSTER_CONNECTING,
-                f"{by} connects the cluster {name}: provd adds a user and an SSH key called {user}",
+                f"{by} connects the cluster {name}: provd adds a user and an SSH key called {user}"
+                + (f", and runs `pvecm create` on {root.node_name}" if new else ""),
             )
             failure: Exception | None = None
             is_saved = False
@@ -190,17 +200,15 @@ class ClusterConnector:
         await self.fleet.note(NewActivity(event=event, message=message, level=level))
 
 
-async def _name_of_cluster(root: Member) -> str:
-    """Raises `Conflict` if provd cannot use it."""
+async def _cluster_of(root: Member, new_name: str | None) -> tuple[str, ClusterOfOne | None]:
+    """Its name, and the plan if it has to be created. Raises `Conflict` if provd cannot use it."""
     status = await root.status()
     if status.name is None:
-        raise Conflict(
-            f"the node {root.node_name} is not in a cluster yet. Create one under Datacenter > Cluster, "
-            "or run `pvecm create NAME` there; its guests keep running. Then connect again"
-        )
+        new = await ClusterOfOne.plan(root, status, new_name)
+        return new.name, new
     if not status.quorate:
         raise Conflict(
             f"the member {root.node_name} has no quorum, so {status.name} is read-only. Start the other "
             "members, or enter the address of another one"
         )
-    return status.name
+    return status.name, None

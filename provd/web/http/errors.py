@@ -17,6 +17,7 @@ from provd.domain.errors import (
     Conflict,
     Invalid,
     MachineRefused,
+    NeedsAnswer,
     NotFound,
     OutsideFailed,
     ProvdError,
@@ -90,6 +91,8 @@ def install(app: Quart) -> None:
         if isinstance(error, Invalid):
             errors = [{"path": path, "detail": reason} for path, reason in error.errors]
             members = {"field": error.field, "errors": errors}
+        elif isinstance(error, NeedsAnswer):
+            members = {"field": error.field}
         return refusal(status, str(error), **{name: value for name, value in members.items() if value})
 
     @app.errorhandler(MachineRefused)

@@ -5,6 +5,7 @@ import json
 import pytest
 from attrs import evolve
 
+from deploy.lab.cluster.state import Guest
 from deploy.lab.cluster.web_shell import HANGS_UP_ONCE
 from deploy.lab.homelab import CLUSTER_IP
 from deploy.lab.machine.data_disks import Kind, write_data
@@ -136,6 +137,44 @@ async def test_a_failed_connection_is_undone_and_an_unreachable_cluster_keeps_pr
     await connect(world)
     assert await world.call("DELETE", CONNECTION) == {"left": []}
     assert access_in(world) == before
+
+
+async def test_a_single_node_becomes_a_cluster_only_with_consent(unconnected, tmp_path):
+    world = unconnected
+    with world.cluster.edit() as state:
+        state.name = None
+        state.guests.append(Guest(vmid=100, node="pve1"))
+    assert "corosync does not run" in (await connect(world, 409, create_cluster="home"))["detail"]
+    (world.cluster.pve / "corosync.conf").unlink()
+    before = access_in(world)
+
+    refused = await connect(world, 409)
+    assert (refused["field"], "--create-cluster NAME" in refused["detail"]) == ("create_cluster", True)
+    assert (await connect(world, 422, create_cluster="-a b"))["field"] == "create_cluster"
+    ip = world.members["pve1"].root / "usr/local/bin/ip"
+    working = ip.read_text()
+    ip.write_text(f"#!/bin/sh\necho '2: vmbr0 inet {CLUSTER_IP}0/24'\n")
+    assert "Correct /etc/hosts" in (await connect(world, 502, create_cluster="home"))["detail"]
+    assert (world.cluster.read().name, access_in(world)) == (None, before)
+
+    ip.write_text(working)
+    with world.cluster.edit() as state:
+        state.timings.pmxcfs_connects = 1
+    (tmp_path / "password").write_text(world.password)
+    login = (
+        "--fingerprint",
+        world.cluster.fingerprint("pve1"),
+        "--password-file",
+        str(tmp_path / "password"),
+    )
+    done = await provd(
+        "cluster", "connect", CLUSTER_IP, *login, "--create-cluster", "home", config=world.lab.configuration
+    )
+    assert done.status == 0, done
+    state = world.cluster.read()
+    assert (state.name, state.nodes["pve1"].links) == ("home", {"0": CLUSTER_IP})
+    assert [guest.status for guest in state.guests] == ["running"]
+    assert (await world.call("GET", "/api/cluster"))["name"] == "home"
 
 
 async def test_only_the_inspected_machine_and_the_selected_disk_are_erased(unconnected):

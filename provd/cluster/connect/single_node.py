@@ -1,0 +1,75 @@
+"""Makes a single node a cluster of one, so that provd has no second mode. Its guests keep running."""
+
+from importlib.resources import files
+
+import trio
+from attrs import frozen
+
+from provd.cluster.api.member import ClusterStatus, Member
+from provd.cluster.ssh.shell import shell
+from provd.domain.errors import ClusterFailed, Conflict, NeedsAnswer
+from provd.domain.hosts import IPAddress
+from provd.system.polling import Pauses
+from provd.system.ssh import Session
+
+CREATE_SECONDS = 180.0
+VERIFY_SECONDS = 60.0
+OTHER_ADDRESS = 3
+"""The exit status of the script if it has not begun."""
+
+_SCRIPT = files(__package__).joinpath("single_node.sh").read_text()
+
+
+@frozen(kw_only=True)
+class ClusterOfOne:
+    name: str
+    link: IPAddress
+    """That of the node's host name, as Proxmox VE would choose. provd may reach it through a VPN."""
+
+    @classmethod
+    async def plan(cls, root: Member, status: ClusterStatus, name: str | None) -> "ClusterOfOne":
+        """`name` is the owner's consent. Raises `Conflict`, and changes nothing."""
+        # A member whose corosync does not run reports the same status as a single node.
+        if await root.config_nodes():
+            raise Conflict(
+                f"the node {root.node_name} has a cluster configuration, but corosync does not run. Run "
+                "`systemctl restart corosync pve-cluster` there, and connect again"
+            )
+        link = status.nodes[0].ip
+        if link is None:
+            raise Conflict(f"the host name {root.node_name} has no address. Add it to /etc/hosts there")
+        if name is None:
+            raise NeedsAnswer(
+                f"the node {root.node_name} is not in a cluster. provd can make it a cluster of one with "
+                f"`pvecm create`. Its guests keep running. Afterwards it has to keep its name and the "
+                f"address {link}, and it cannot join another cluster. To agree, give the cluster a name "
+                "(--create-cluster NAME, or create_cluster in the API)",
+                "create_cluster",
+            )
+        return cls(name=name, link=link)
+
+    async def create(self, root: Member, session: Session) -> None:
+        """Returns when the API reports the cluster with quorum. Raises `ClusterFailed` and `SshFailed`.
+
+        The session outlasts the restart of pve-cluster, during which no key or ticket is valid.
+        """
+        with trio.fail_after(CREATE_SECONDS):
+            done = await session.run(shell(_SCRIPT, self.name, str(self.link)))
+        if done.exit_status == OTHER_ADDRESS:
+            raise ClusterFailed(f"{root.node_name} was not changed, because {done.last_lines}")
+        if done.exit_status != 0:
+            raise ClusterFailed(
+                f"`pvecm create` failed on {root.node_name}: {done.last_lines}",
+                advice=["No guest can start there while corosync is down: see `journalctl -u corosync`"],
+            )
+        problem, pauses = "it has no quorum", Pauses(1.0)
+        with trio.move_on_after(VERIFY_SECONDS):
+            while True:
+                try:
+                    status = await root.status()
+                    if status.name == self.name and status.quorate:
+                        return
+                except ClusterFailed as exc:
+                    problem = str(exc)
+                await pauses.wait()
+        raise ClusterFailed(f"{root.node_name} does not report the new cluster {self.name}: {problem}")
