@@ -110,6 +110,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
             await services.start(serving, "network boot", network_boot)
         services.start_soon(running, "the inventory's outbox", partial(deliver_to_inventory, parts, environ))
         services.start_soon(running, "the cluster watch", parts.cluster_monitor.serve)
+        services.start_soon(running, "the renewal of the API token", parts.own_token.serve)
         services.start_soon(running, "the notifications", parts.notifier.serve)
         member_hardware = MemberHardware(parts.fleet, parts.cluster_connection)
         services.start_soon(running, "the hardware check", member_hardware.serve)

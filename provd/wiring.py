@@ -18,6 +18,7 @@ from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.create.create import ClusterCreation
 from provd.cluster.credentials.files import credentials_dir, read_cluster_credentials
+from provd.cluster.credentials.own_token import OwnToken
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.cluster.join.join import ClusterJoin
 from provd.cluster.leave.leave import ClusterLeave
@@ -356,6 +357,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 cluster_monitor=monitor,
                 member_machines=member_machines,
                 cluster_access=access,
+                own_token=OwnToken(access, connection, admin, fleet),
                 boot_scripts=BootScripts(
                     config, server_types, fleet, tool_starter, installer_access, trail.heard, disk_reports
                 ),

@@ -4,6 +4,7 @@ It is the existing cluster of the configuration, or else the one that provd crea
 can appear at any time, so everything reads these values at each use.
 """
 
+from contextlib import suppress
 from ipaddress import ip_address
 
 from attrs import evolve, frozen
@@ -16,7 +17,7 @@ from provd.domain.errors import ConfigError, StoreError
 from provd.domain.hosts import Host, HostId, IPAddress
 from provd.domain.lifecycle import State
 from provd.domain.text.secrets import Secret
-from provd.store.cluster import created_cluster
+from provd.store.cluster import created_cluster, own_access
 from provd.store.cluster.created_cluster import CreatedCluster
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, Store
@@ -70,7 +71,24 @@ class ClusterAccess:
     @property
     def credentials(self) -> ClusterCredentials:
         created = self._created()
-        return created.credentials if created is not None else self._credentials
+        return created.credentials if created is not None else self._configured()
+
+    def _configured(self) -> ClusterCredentials:
+        """Those of the files. A renewed token applies until its file has another one."""
+        sealed = self._store.read_cached(own_access.sealed_token)
+        if sealed is not None:
+            with suppress(StoreError):
+                return evolve(self._credentials, token=self._open_token(sealed, self._successor))
+        return self._credentials
+
+    @property
+    def _successor(self) -> str:
+        """The context of a renewed token."""
+        token = self._credentials.token
+        return f"own_access/{self._seal.token(token.header if token is not None else '').reveal()}"
+
+    def _open_token(self, sealed: bytes, context: str) -> ApiToken:
+        return ApiToken.parse(Secret(self._seal.open(sealed, context).decode()))
 
     @property
     def created(self) -> CreatedCluster | None:
@@ -105,7 +123,8 @@ class ClusterAccess:
     @property
     def own_user(self) -> str:
         """provd's user in a cluster that it connects. Neither a person nor another provd has this name."""
-        return f"provd-{self._seal.token('cluster/user').reveal()[:8]}@pve"
+        derived = f"provd-{self._seal.token('cluster/user').reveal()[:8]}@pve"
+        return self._store.read_cached(own_access.user) or derived
 
     @property
     def is_connected(self) -> bool:
@@ -123,9 +142,17 @@ class ClusterAccess:
     def set_created(self, db: Db, address: IPAddress, fingerprint: str, token: ApiToken) -> None:
         row = created_cluster.get(db)
         assert row is not None, "a plan is only deleted while no host creates the cluster"
-        sealed = self._seal.seal(f"{token.name}={token.secret.reveal()}".encode(), _TOKEN)
+        sealed = self._seal.seal(token.text.reveal().encode(), _TOKEN)
         row = evolve(row, address=str(address), fingerprint=fingerprint, sealed_token=sealed)
         created_cluster.put(db, row)
+
+    def set_token(self, db: Db, token: ApiToken) -> None:
+        """Use it from now on, also in place of one from a file."""
+        text, row = token.text.reveal().encode(), self.created
+        if row is None:
+            own_access.set_sealed_token(db, self._seal.seal(text, self._successor))
+        elif (row := created_cluster.get(db)) is not None:
+            created_cluster.put(db, evolve(row, sealed_token=self._seal.seal(text, _TOKEN)))
 
     def identify_by(self, db: Db, member: RememberedMember) -> None:
         """Recognize the cluster that provd created by another member or certificate."""
@@ -144,7 +171,7 @@ class ClusterAccess:
         """Raises `StoreError` if the sealing key was replaced."""
         token = None
         if row.sealed_token is not None:
-            token = ApiToken.parse(Secret(self._seal.open(row.sealed_token, _TOKEN).decode()))
+            token = self._open_token(row.sealed_token, _TOKEN)
         comment = self.own_user if self._is_own(token) else f"provd for {row.name}"
         return _Created(
             row,

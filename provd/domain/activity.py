@@ -242,6 +242,8 @@ class Event(StrEnum):
     CLUSTER_CONNECTED = "cluster.connected"
     CLUSTER_NOT_CONNECTED = "cluster.not_connected"
     """It says what may have remained there."""
+    CLUSTER_TOKEN_RENEWED = "cluster.token_renewed"  # noqa: S105  # a name
+    CLUSTER_TOKEN_NOT_RENEWED = "cluster.token_not_renewed"  # noqa: S105  # a name
     CLUSTER_FORGOTTEN = "cluster.forgotten"
     CLUSTER_RENEWAL_STARTED = "cluster.renewal_started"
     CLUSTER_RENEWAL_PAUSED = "cluster.renewal_paused"

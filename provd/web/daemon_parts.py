@@ -6,6 +6,7 @@ from attrs import field, frozen
 
 from provd.cluster.access import ClusterAccess
 from provd.cluster.connection import ClusterConnection
+from provd.cluster.credentials.own_token import OwnToken
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.status.member_machines import MemberMachines
@@ -98,6 +99,7 @@ class Parts:
     member_machines: MemberMachines
     cluster_monitor: ClusterMonitor
     cluster_access: ClusterAccess
+    own_token: OwnToken
     boot_scripts: BootScripts
     installer_requests: InstallerRequests
     live_reports: LiveReports

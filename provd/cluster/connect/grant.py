@@ -16,6 +16,7 @@ from provd.cluster.connect.revoke import key_remains, user_remains
 from provd.cluster.connect.single_node import ClusterOfOne
 from provd.cluster.credentials import commands
 from provd.cluster.credentials.api_token import ApiToken
+from provd.cluster.credentials.own_token import create_token
 from provd.cluster.ssh.key_removal import remove_key_command
 from provd.config.provisioning import SshSection
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -75,11 +76,7 @@ class Grant:
                     await self.new_cluster.create(self.root, way)
                 limit.relative_deadline = TOKEN_SECONDS
                 self._may_have_user = True
-                done = await way.run(commands.add_token_command(self.user))
-        token = commands.parse_token(done.stdout)
-        if token is None:
-            raise ClusterFailed(f"{self.root.node_name} could not create an API token: {done.last_lines}")
-        return token
+                return await create_token(way, self.user)
 
     @property
     def leftovers(self) -> list[str]:

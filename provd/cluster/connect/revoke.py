@@ -33,7 +33,7 @@ class Revocation:
 
     @property
     def user(self) -> str:
-        return self.token.name.partition("!")[0]
+        return self.token.user
 
     async def run(self, member: RememberedMember) -> None:
         """The key goes last, so that a failed attempt can be repeated.

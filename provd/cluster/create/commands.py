@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from attrs import frozen
 
 from provd.cluster.credentials.api_token import ApiToken
-from provd.cluster.credentials.commands import ADD_KEY, ADD_TOKEN, parse_token
+from provd.cluster.credentials.commands import ADD_KEY, TOKEN_ID, TOKENS, parse_token
 from provd.cluster.ssh.shell import shell
 from provd.domain.errors import JoinFailed
 from provd.domain.hosts import IPAddress
@@ -17,12 +17,13 @@ USER = "provd@pve"
 # It can run again after a lost connection.
 # /etc/pve stays read-only for some seconds after corosync has quorum. `pvecm updatecerts` waits for that.
 _CREATE = f"""\
-r="${{PROVD_ROOT:-}}" key="$1" user={USER}
+{TOKENS}r="${{PROVD_ROOT:-}}" key="$1"
 shift
 [ -e "$r/etc/pve/corosync.conf" ] || pvecm create "$@" >&2 || exit
 systemctl start corosync && pvecm updatecerts >&2 || exit
 {ADD_KEY}openssl x509 -noout -fingerprint -sha256 -in "$r/etc/pve/local/pve-ssl.pem" || exit
-{ADD_TOKEN}"""
+add_token {USER} {TOKEN_ID}
+"""
 
 
 @frozen(kw_only=True)

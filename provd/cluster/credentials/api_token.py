@@ -1,6 +1,7 @@
 """An API token of Proxmox VE in the format USER@REALM!ID=SECRET (pveum(1))."""
 
 import re
+from datetime import UTC, datetime
 from typing import Self
 
 from attrs import frozen
@@ -10,6 +11,8 @@ from provd.domain.text.secrets import Secret
 
 FORM = re.compile(r"([^\s:/!=]+@[A-Za-z][A-Za-z0-9.\-_]+![A-Za-z][A-Za-z0-9.\-_]+)=([0-9A-Za-z\-]{8,})")
 """User, realm and id as in pve-access-control; the secret is a UUID."""
+_DATED = re.compile(r"(.+)-([0-9]{10})-([0-9]{10})")
+"""The ID of an expiring token has its lifetime, so that a token in a file can tell it too."""
 
 
 @frozen
@@ -30,6 +33,32 @@ class ApiToken:
         return cls(found[1], Secret(found[2]))
 
     @property
+    def user(self) -> str:
+        return self.name.partition("!")[0]
+
+    @property
+    def id(self) -> str:
+        return self.name.partition("!")[2]
+
+    @property
+    def stem(self) -> str:
+        """The part of the ID that a renewal keeps."""
+        return found[1] if (found := _DATED.fullmatch(self.id)) else self.id
+
+    @property
+    def lifetime(self) -> tuple[datetime, datetime] | None:
+        """From and until. None: it does not expire, or provd has not named it."""
+        found = _DATED.fullmatch(self.id)
+        if found is None:
+            return None
+        return datetime.fromtimestamp(int(found[2]), UTC), datetime.fromtimestamp(int(found[3]), UTC)
+
+    @property
+    def text(self) -> Secret:
+        """What `parse` reads."""
+        return Secret(f"{self.name}={self.secret.reveal()}")
+
+    @property
     def header(self) -> str:
         """The value of `Authorization`. Tokens need no CSRF token."""
-        return f"PVEAPIToken={self.name}={self.secret.reveal()}"
+        return f"PVEAPIToken={self.text.reveal()}"

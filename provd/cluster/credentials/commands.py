@@ -1,6 +1,7 @@
 """Shell commands that create and remove provd's access on a member. PROVD_ROOT is a prefix, for tests."""
 
 import json
+from importlib.resources import files
 
 from provd.cluster.credentials.api_token import ApiToken
 from provd.cluster.ssh.shell import shell
@@ -19,14 +20,7 @@ grep -qsF -- "$key" "$keys" || echo "$key" >>"$keys" || exit
 """
 """Lets `$key` log in as root on all members."""
 
-# The value of a token cannot be read a second time, so the user is created again, which deletes the token.
-ADD_TOKEN = f"""\
-pveum user delete "$user" >/dev/null 2>&1
-pveum user add "$user" --comment "provd, reads the state of the cluster" >&2 \\
-    && pveum acl modify / --users "$user" --roles PVEAuditor >&2 \\
-    && pveum user token add "$user" {TOKEN_ID} --privsep 0 --output-format json
-"""  # a script
-"""Creates `$user` with an API token that only reads, and prints the token."""
+TOKENS = files(__package__).joinpath("tokens.sh").read_text()
 
 # In /etc/pve, only renaming is atomic.
 _REMOVE_OLD_KEYS = f"""\
@@ -52,12 +46,15 @@ def parse_host_keys(line: str) -> list[str]:
     return [key for key in line.partition("host keys: ")[2].strip().split(",") if key]
 
 
-def add_token_command(user: str) -> str:
-    return shell(f'user="$1"\n{ADD_TOKEN}', user)
+def add_token_command(user: str, present: ApiToken | None) -> str:
+    """Prints the successor of `present`. Without one, the user is created again, in case it is disabled."""
+    if present is not None:
+        return shell(f'{TOKENS}add_token "$@"', user, present.stem, present.id)
+    return shell(f'{TOKENS}remove_user "$1" >/dev/null 2>&1\nadd_token "$@"', user, TOKEN_ID)
 
 
 def parse_token(output: str) -> ApiToken | None:
-    """The token that `ADD_TOKEN` has printed at the end of `output`."""
+    """The token that `add_token` has printed at the end of `output`."""
     try:
         token = json.loads(output[output.index("{") :])
         return ApiToken.parse(Secret(f"{token['full-tokenid']}={token['value']}"))
@@ -66,5 +63,5 @@ def parse_token(output: str) -> ApiToken | None:
 
 
 def remove_user_command(user: str) -> str:
-    """Also removes its permissions. The token goes first, or its secret would stay in priv/token.cfg."""
-    return shell(f'pveum user token remove "$1" {TOKEN_ID} 2>/dev/null; pveum user delete "$1"', user)
+    """Also removes its tokens and permissions."""
+    return shell(f'{TOKENS}remove_user "$1"', user)

@@ -1,0 +1,75 @@
+"""provd's API token in a cluster with a token policy."""
+
+import time
+from functools import partial
+
+import pytest
+import trio
+
+from deploy.lab.cluster.state import Token
+from endtoend.cluster.test_connect import CONNECTION, access_in, connect, unconnected
+from endtoend.world import open_world
+
+__all__ = ["unconnected"]
+
+RENEWALS = "SELECT message FROM activity WHERE event = 'cluster.token_renewed'"
+
+
+def set_policy(world, policy):
+    (world.members["pve1"].root / "etc/pve/datacenter.cfg").write_text(f"token-policy: {policy}\n")
+
+
+async def renewals(world):
+    await trio.lowlevel.checkpoint()
+    return world.rows(RENEWALS)
+
+
+async def failure(world):
+    return (await world.call("POST", "/api/cluster"))["failure"]
+
+
+@pytest.mark.parametrize(
+    ("policy", "days"),
+    [("require-privilege-separation=1", 0), ("require-expiry=1", 365), ("max-lifetime=864000", 10)],
+)
+async def test_connects_with_the_longest_lifetime_that_the_policy_allows(unconnected, policy, days):
+    world = unconnected
+    set_policy(world, policy)
+    before = access_in(world)
+    await connect(world)
+    [token] = world.cluster.read().tokens.values()
+    assert round(max(token.expire - time.time(), 0) / 86400) == days
+    assert await failure(world) == ""
+    assert (await world.call("DELETE", CONNECTION), access_in(world)) == ({"left": []}, before)
+
+
+async def test_renews_a_token_while_the_one_before_is_still_valid(unconnected):
+    world = unconnected
+    set_policy(world, "max-lifetime=12")
+    await connect(world)
+    [first] = world.cluster.read().tokens
+    await world.when(partial(renewals, world), bool)
+    assert first in world.cluster.read().tokens
+    set_policy(world, "max-lifetime=864000")
+    await world.when(partial(renewals, world), lambda found: len(found) == 2)
+    tokens = world.cluster.read().tokens
+    assert (first in tokens, len(tokens), await failure(world)) == (False, 2, "")
+
+
+async def test_renews_the_token_of_a_file_that_expired_while_provd_was_off(tmp_path):
+    async with open_world(tmp_path, trusted=True) as world:
+        world.configure(lambda document: document["credentials"].pop("cluster_password_file"))
+        await world.start()
+        assert await failure(world) == ""
+        await world.stop()
+        name, secret = "provd@pve!container-100-1700000000-1700086400", "0123456789"
+        (world.lab.directory / "cluster-token").write_text(f"{name}={secret}")
+        with world.cluster.edit() as state:
+            state.tokens = {name: Token(secret=secret, expire=1700086400)}
+        set_policy(world, "max-lifetime=86400")
+
+        await world.start()
+        [(message,)] = await world.when(partial(renewals, world), bool)
+        assert "provd@pve!container-100-" in message
+        await world.restart_killed()
+        assert (await failure(world), len(await renewals(world))) == ("", 1)
