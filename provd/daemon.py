@@ -27,6 +27,8 @@ from provd.operations import inventory_outbox
 from provd.operations.hardware_history import MemberHardware
 from provd.profile.restore import spool
 from provd.profile.saved.upkeep import Upkeep
+from provd.recovery import swap
+from provd.settings.layers import with_stored
 from provd.store import activity
 from provd.store.background import contained, keep_running, keep_serving
 from provd.store.cluster import rejoins, snapshots
@@ -71,7 +73,12 @@ async def run(config: Config, environ: Mapping[str, str] = os.environ) -> None:
         listeners = Listeners(
             [web_socket, https_socket] if https_socket else [web_socket], image_socket, command_socket
         )
-        while (changed := await run_parts(config, environ, listeners)) is not None:
+        while True:
+            if swap.finish(config.paths):
+                log.info("starting with the state of a recovered copy")
+                config = with_stored(config, environ)
+            if (changed := await run_parts(config, environ, listeners)) is None:
+                break
             config = changed
     log.info("stopped; running operations resume at the next start")
 
@@ -116,6 +123,9 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         services.start_soon(running, "the hardware check", member_hardware.serve)
         if config.proxmox.snapshots:
             services.start_soon(running, "the regular snapshots", parts.snapshots.serve)
+        services.start_soon(running, "the copies of provd", parts.recovery.copies.serve)
+        services.start_soon(running, "the lock-out of the former provd", parts.recovery.handover.serve)
+        services.start_soon(running, "the check for a takeover", parts.recovery.copies.lockout.serve)
         services.start_soon(running, "the check for updates", parts.pending_updates.serve)
         services.start_soon(running, "the schedule of updates", parts.update_scheduler.serve)
         announce = partial(pending_updates.serve, parts.fleet, parts.pending_updates.members)
@@ -143,7 +153,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         due = partial(parts.settings.wait_until_due, partial(what_runs, parts))
         changed = await keep_running(parts.fleet, "the watch of the settings", due)
         await trio.lowlevel.checkpoint_if_cancelled()  # A signal to stop wins.
-        log.info("applying the changed settings: %s", ", ".join(parts.settings.pending))
+        log.info("applying the changed settings: %s", ", ".join(parts.settings.pending) or "all")
         trio.lowlevel.remove_instrument(parts.loop_delay)
         services.cancel_scope.cancel(reason="the settings changed")
     return changed

@@ -98,6 +98,8 @@ from provd.profile.saved.snapshots import SnapshotFiles
 from provd.progress.boot_trail import BootTrail
 from provd.progress.deadlines import HostDeadlines
 from provd.progress.usual_times import UsualTimes
+from provd.recovery.contents import Contents
+from provd.recovery.recovery import Recovery
 from provd.settings.layers import open_server_types
 from provd.settings.settings import Settings
 from provd.store.change_signal import ChangeSignal
@@ -131,7 +133,6 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         settings = Settings(config, server_types, fleet, seal, notifier, environ)
         await settings.add_default_type()
         access = ClusterAccess(config, server_types, cluster, store, seal)
-        access.check()
         passwords = ClusterPasswords(access)
         logins = Logins()
         connection = ClusterConnection(access, store, fleet, logins)
@@ -291,6 +292,10 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 protection=protection,
                 survey=connection.survey,
             )
+            connector = ClusterConnector(
+                config=config, access=access, connection=connection, member_keys=member_keys, fleet=fleet
+            )
+            contents = Contents(config, environ, settings, server_types, notifier, access, store, seal)
             yield Parts(
                 config=config,
                 settings=settings,
@@ -311,9 +316,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 pending_updates=pending_updates,
                 ready_marker=ReadyMarker(access=access, fleet=fleet, survey=connection.survey),
                 cluster_creator=creator,
-                cluster_connector=ClusterConnector(
-                    config=config, access=access, connection=connection, member_keys=member_keys, fleet=fleet
-                ),
+                cluster_connector=connector,
+                recovery=Recovery.build(contents, connector, admin, monitor),
                 member_importer=importer,
                 machine_adder=MachineAdder(
                     config=config,

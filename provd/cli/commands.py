@@ -37,6 +37,7 @@ from provd.cli.members.updates import (
 )
 from provd.cli.onboarding.connect import connect, disconnect, import_members
 from provd.cli.onboarding.inspection import inspect, install
+from provd.cli.onboarding.recovery import recovery
 from provd.cli.onboarding.settings import settings
 from provd.cli.onboarding.setup import setup
 from provd.cli.operations import operation
@@ -174,6 +175,7 @@ for command in (
     sign_in,
     session,
     token,
+    recovery,
     backup,
     restore,
     check_config,

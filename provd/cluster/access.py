@@ -23,7 +23,7 @@ from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, Store
 from provd.system.keys import RESTORE_KEY, KeyPair, Seal
 
-KEY_IS_LOST = "If the key is lost, set proxmox.existing_node to a member of the cluster, and its credentials"
+KEY_IS_LOST = "If the key is lost, connect the cluster again"
 
 _KEY, _TOKEN = "created_cluster/key", "created_cluster/token"  # contexts of sealed values
 
@@ -48,20 +48,24 @@ class ClusterAccess:
     ) -> None:
         self._config = config
         self._server_types = server_types
-        self._credentials = credentials
+        self.from_files = credentials
         self._store = store
         self._seal = seal
         self._opened: _Created | None = None
 
     def check(self) -> None:
         """Raises `ConfigError` if the cluster was created with another sealing key."""
-        try:
-            self._created()
-        except StoreError as exc:
+        if self.is_lost:
             raise ConfigError(
                 "the credentials for the cluster that provd created are encrypted with another sealing key",
                 advice=[RESTORE_KEY, KEY_IS_LOST],
-            ) from exc
+            )
+
+    @property
+    def is_lost(self) -> bool:
+        """Whether the sealing key does not open the credentials. The cluster stays, so that checks block."""
+        created = self._created()
+        return created is not None and created.credentials.key is None
 
     @property
     def section(self) -> ProxmoxSection:
@@ -78,13 +82,13 @@ class ClusterAccess:
         sealed = self._store.read_cached(own_access.sealed_token)
         if sealed is not None:
             with suppress(StoreError):
-                return evolve(self._credentials, token=self._open_token(sealed, self._successor))
-        return self._credentials
+                return evolve(self.from_files, token=self._open_token(sealed, self._successor))
+        return self.from_files
 
     @property
     def _successor(self) -> str:
         """The context of a renewed token."""
-        token = self._credentials.token
+        token = self.from_files.token
         return f"own_access/{self._seal.token(token.header if token is not None else '').reveal()}"
 
     def _open_token(self, sealed: bytes, context: str) -> ApiToken:
@@ -129,7 +133,8 @@ class ClusterAccess:
     @property
     def is_connected(self) -> bool:
         """Whether an administrator has connected provd to an existing cluster."""
-        return self.created is not None and self._is_own(self.credentials.token)
+        is_recovered = self._store.read_cached(own_access.user) is not None
+        return self.created is not None and (is_recovered or self._is_own(self.credentials.token))
 
     def _is_own(self, token: ApiToken | None) -> bool:
         return token is not None and token.name.startswith(f"{self.own_user}!")
@@ -139,7 +144,7 @@ class ClusterAccess:
         sealed = self._seal.seal((key or KeyPair.generate(name)).seed, _KEY)
         created_cluster.put(db, CreatedCluster(name=name, first_host=first_host, sealed_key=sealed))
 
-    def set_created(self, db: Db, address: IPAddress, fingerprint: str, token: ApiToken) -> None:
+    def set_created(self, db: Db, address: IPAddress | str, fingerprint: str, token: ApiToken) -> None:
         row = created_cluster.get(db)
         assert row is not None, "a plan is only deleted while no host creates the cluster"
         sealed = self._seal.seal(token.text.reveal().encode(), _TOKEN)
@@ -168,21 +173,16 @@ class ClusterAccess:
         return self._opened
 
     def _open(self, row: CreatedCluster) -> _Created:
-        """Raises `StoreError` if the sealing key was replaced."""
-        token = None
-        if row.sealed_token is not None:
-            token = self._open_token(row.sealed_token, _TOKEN)
-        comment = self.own_user if self._is_own(token) else f"provd for {row.name}"
-        return _Created(
-            row,
-            evolve(
-                self._config.proxmox,
-                existing_node=ip_address(row.address) if row.address is not None else None,
-                join_fingerprint=row.fingerprint or "",
-            ),
-            ClusterCredentials(
-                password=self._credentials.password,
-                token=token,
-                key=KeyPair(self._seal.open(row.sealed_key, _KEY), comment=comment),
-            ),
+        """Without token and key if the sealing key was replaced."""
+        credentials = ClusterCredentials(password=self.from_files.password)
+        with suppress(StoreError):
+            token = self._open_token(row.sealed_token, _TOKEN) if row.sealed_token is not None else None
+            comment = self.own_user if self._is_own(token) else f"provd for {row.name}"
+            key = KeyPair(self._seal.open(row.sealed_key, _KEY), comment=comment)
+            credentials = evolve(credentials, token=token, key=key)
+        section = evolve(
+            self._config.proxmox,
+            existing_node=ip_address(row.address) if row.address is not None else None,
+            join_fingerprint=row.fingerprint or "",
         )
+        return _Created(row, section, credentials)

@@ -301,6 +301,21 @@ class Event(StrEnum):
     DATABASE_UNAVAILABLE = "database.unavailable"
     DATABASE_RESTORED = "database.restored"
 
+    # Copies of provd
+    RECOVERY_CHANGED = "recovery.changed"
+    """By an administrator."""
+    RECOVERY_COPIED = "recovery.copied"
+    RECOVERY_NOT_COPIED = "recovery.not_copied"
+    RECOVERY_OVERDUE = "recovery.overdue"
+    """All copies on other machines are too old."""
+    RECOVERY_FOUND = "recovery.found"
+    """The cluster has copies or credentials of another provd."""
+    RECOVERY_RESTORED = "recovery.restored"
+    RECOVERY_TAKEN_OVER = "recovery.taken_over"
+    """The cluster refuses the former provd."""
+    RECOVERY_LOCKED_OUT = "recovery.locked_out"
+    """The cluster refuses this provd."""
+
     # Deprecated: see provd/deprecated/events.py.
     HOST_WAKE = "host.wake"
     REBUILD_NOTE = "rebuild.note"

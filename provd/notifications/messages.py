@@ -111,6 +111,8 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
         path = f"/ops/{operation.id}"
     elif line.event in (Event.CLUSTER_RENEWAL_DONE, Event.CLUSTER_RENEWAL_PAUSED, *CLUSTER_TITLES):
         path = "/cluster"
+    elif line.event.startswith("recovery."):
+        path = "/recovery"
     else:
         path = f"/hosts/{line.host_id}" if line.host_id is not None else ""
     return News(

@@ -4,7 +4,7 @@ The first of them that has a key wins. The result passes the same validation as 
 """
 
 from collections.abc import Mapping
-from functools import cached_property
+from functools import cached_property, reduce
 from io import BytesIO
 from pathlib import Path
 
@@ -52,6 +52,12 @@ class Layers:
             if isinstance(value, dict):  # `pxe: off` decides the whole section.
                 value = value.get(name)
         return None if value in EMPTY else self.document.line(path)
+
+    def file_values(self) -> dict[str, object]:
+        """What the file has for the keys in `KEYS`, as they would be stored."""
+        values = typed(self._without_examples[0], Config)
+        found = {key: reduce(_inner, path_of(key), values) for key in keys.KEYS}
+        return {key: value for key, value in found.items() if value not in EMPTY}
 
     def is_set(self, key: str, stored: Values) -> bool:
         return self.line_of(key) is not None or any(one in stored for one in keys.group_of(key))
@@ -113,6 +119,10 @@ class Layers:
         return config
 
 
+def _inner(value: object, name: str) -> object:
+    return value.get(name) if isinstance(value, dict) else None
+
+
 def no_file() -> Document:
     return Document(DEFAULT_CONFIG, BytesIO(b"{}"))
 
@@ -129,10 +139,14 @@ def load_file(file: Path | None, environ: Mapping[str, str]) -> Config:
 
 def load_settings(file: Path | None, environ: Mapping[str, str]) -> Config:
     """The configuration with the stored settings, but without their secrets. Raises `ConfigError`."""
-    config = load_file(file, environ)
+    return with_stored(load_file(file, environ), environ)
+
+
+def with_stored(config: Config, environ: Mapping[str, str]) -> Config:
+    """The same for the file of `config`, with the settings that the database has now."""
     layers = layers_of(config, environ)
     stored, _ = layers.usable(open_settings(settings.peek(config.paths.database), None))
-    return layers.checked_config(stored) if stored else config
+    return layers.checked_config(stored) if stored or config.stored else config
 
 
 def stored_types(stored: Values) -> Mapping[str, ServerType]:

@@ -59,6 +59,7 @@ class Settings:
         self._seal = seal
         self._notifier = notifier
         self._lock = trio.Lock()
+        self._is_urgent = False
         usable, invalid = self.layers.usable(
             sealing.open_settings(fleet.store.read(settings.everything), seal)
         )
@@ -164,13 +165,18 @@ class Settings:
         moved = self.wanted.server.public_url != self._config.server.public_url
         return sorted(found | {keys.PUBLIC_URL} if moved else found)
 
+    def build_again(self) -> None:
+        """End `wait_until_due` at once."""
+        self._is_urgent = True
+        self.changed.notify()
+
     async def wait_until_due(self, busy: Callable[[], str]) -> Config:
         """Return the new configuration when some keys are pending and nothing is `busy`."""
         while True:
             changed = self.changed.next()
             if not self.layers.is_set(keys.PUBLIC_URL, self.stored):
                 self.wanted = self.layers.config(self.stored)  # The network can start later than provd.
-            if self.pending and not busy():
+            if self._is_urgent or (self.pending and not busy()):
                 return self.wanted
             with trio.move_on_after(IDLE_CHECK_SECONDS):
                 await changed.wait()

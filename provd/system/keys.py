@@ -96,7 +96,7 @@ class Seal:
 
     def __init__(self, master: bytes) -> None:
         self.box = Aead(master)
-        self._master = master
+        self.master = master
 
     def seal(self, plain: bytes, context: str) -> bytes:
         return bytes(self.box.encrypt(plain, aad=context.encode()))
@@ -113,7 +113,7 @@ class Seal:
 
     def token(self, context: str) -> Secret:
         """Derive a token for a context, e.g. `operations/17/image`. Always the same 32 hexadecimal digits."""
-        digest = blake2b(context.encode(), digest_size=16, key=self._master, person=b"provd-tokens")
+        digest = blake2b(context.encode(), digest_size=16, key=self.master, person=b"provd-tokens")
         return Secret(digest.hexdigest())
 
 

@@ -49,6 +49,7 @@ from provd.web.service import (
     first_steps,
     notifications,
     readiness,
+    recovery,
     security,
     status,
 )
@@ -122,7 +123,7 @@ def create_app(parts: Parts) -> QuartTrio:
         app.register_blueprint(page.blueprint(parts))
     for page in (edit, removal, running_system):
         app.register_blueprint(page.blueprint(parts))
-    for page in (all_hosts, host, operation, saved_files):
+    for page in (all_hosts, host, operation, recovery, saved_files):
         app.register_blueprint(page.blueprint(parts, pages))
     app.register_blueprint(settings_api.blueprint(parts))
     app.register_blueprint(settings_page.blueprint(parts, pages))

@@ -52,6 +52,7 @@ from provd.profile.saved.reading import SavedFiles
 from provd.progress.boot_trail import BootTrail
 from provd.progress.deadlines import HostDeadlines
 from provd.progress.usual_times import UsualTimes
+from provd.recovery.recovery import Recovery
 from provd.settings.settings import Settings
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store
@@ -100,6 +101,7 @@ class Parts:
     cluster_monitor: ClusterMonitor
     cluster_access: ClusterAccess
     own_token: OwnToken
+    recovery: Recovery
     boot_scripts: BootScripts
     installer_requests: InstallerRequests
     live_reports: LiveReports

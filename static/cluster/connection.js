@@ -3,12 +3,13 @@
 import { call, post } from "../common/api.js";
 import { say } from "../common/attempt.js";
 import { openDialog, wireForm } from "../common/forms.js";
+import { takeOver } from "../common/takeover.js";
 import { refresh } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
 
 const PATH = "/api/cluster/connection";
 // The parts of the dialog that appear when provd asks for their field.
-const QUESTIONS = { second_factor: "connect-second", create_cluster: "connect-single" };
+const QUESTIONS = { second_factor: "connect-second", create_cluster: "connect-single", recovery_key: "connect-recover" };
 let member = null;
 
 wireForm("find-form", async ({ address }) => {
@@ -19,9 +20,15 @@ wireForm("find-form", async ({ address }) => {
   openDialog(byId("connect-dialog"));
 });
 
-wireForm("connect-form", async ({ password, second_factor: code, create_cluster: name }) => {
+wireForm("connect-form", async ({ password, second_factor: code, create_cluster: name, recovery_key }) => {
+  const login = { ...member, password, second_factor: code || undefined, create_cluster: name || undefined };
   try {
-    await post(PATH, { ...member, password, second_factor: code || undefined, create_cluster: name || undefined });
+    if (recovery_key) {
+      await takeOver({ recovery_key, login });
+    } else {
+      const found = await post(PATH, login);
+      location.assign(found.other_copies.length || found.other_access.length ? "/recovery" : "/");
+    }
   } catch (problem) {
     if (problem.field in QUESTIONS) {
       byId(QUESTIONS[problem.field]).hidden = false;
@@ -34,7 +41,6 @@ wireForm("connect-form", async ({ password, second_factor: code, create_cluster:
     }
     throw problem;
   }
-  location.assign("/");
 });
 
 // The cluster exists before its members are imported. The dialog stays until then.

@@ -14,7 +14,7 @@ from provd.system.keys import Seal
 
 
 async def test_another_sealing_key(tmp_path: Path) -> None:
-    """provd refuses to start, because it could not log in to the cluster that it created."""
+    """`provd restore` says that provd cannot log in to the cluster that it created."""
     sealed = Seal(b"another key".ljust(32)).seal(bytes(32), "created_cluster/key")
     lost = CreatedCluster(name="lab", first_host=None, sealed_key=sealed)
     with open_store(tmp_path / "provd.db") as store:

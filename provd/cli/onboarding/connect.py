@@ -6,6 +6,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked, Unanswered
+from provd.cli.onboarding.recovery import print_others, read_key, take_over
 from provd.cli.onboarding.root_login import PATH, ask_login, login_options, with_login
 from provd.cli.output import confirm, output_option, print_json, print_table, yes_option
 
@@ -35,11 +36,25 @@ def connect(
     except Unanswered as exc:
         if not sys.stdin.isatty():
             raise
+        if exc.field == "recovery_key":
+            click.echo(exc.message.partition(": `")[0], err=True)
+            take_over(client, {"recovery_key": read_key(None)}, login)
+            return
         click.confirm(f"{exc.message.partition(' To agree')[0]} Continue?", abort=True, err=True)
         name = click.prompt("Name of the cluster", "homelab", err=True)
         imported = with_login(login, lambda: client.post(PATH, {**login, "create_cluster": name}))
     click.echo(f"Connected to the cluster {imported['cluster']}", err=True)
     print_members(imported, output)
+    if not print_others(imported):
+        return
+    if imported["other_copies"] and sys.stdin.isatty() and click.confirm("Recover it?", True, err=True):
+        take_over(client, {"recovery_key": read_key(None)}, {})
+        return
+    click.echo(
+        "With its recovery key, `provd recovery restore` gets it back. Without, its hosts, settings and "
+        "snapshots are lost, and `provd recovery others --remove` removes its access",
+        err=True,
+    )
 
 
 @click.command()

@@ -1,5 +1,8 @@
 """Removes provd's API token and SSH key from a cluster, and verifies that the cluster refuses both."""
 
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager
+
 from attrs import frozen
 
 from provd.cluster.api.member import LoginRefused, Member
@@ -12,7 +15,7 @@ from provd.domain.errors import ClusterFailed
 from provd.store.cluster.members import RememberedMember
 from provd.system.http_client import open_client
 from provd.system.keys import KeyPair
-from provd.system.ssh import AuthRefused, connect
+from provd.system.ssh import AuthRefused, Session, connect
 
 
 def user_remains(user: str) -> str:
@@ -24,41 +27,46 @@ def key_remains(key: KeyPair) -> str:
 
 
 @frozen(kw_only=True, eq=False)
-class Revocation:
-    key: KeyPair
-    token: ApiToken
+class Verifier:
+    """Tries credentials on a member. Raises `OutsideFailed` if it does not tell. It has no deadline."""
+
     ssh: SshSection
     api_port: int
     member_keys: MemberKeys
 
-    @property
-    def user(self) -> str:
-        return self.token.user
-
-    async def run(self, member: RememberedMember) -> None:
-        """The key goes last, so that a failed attempt can be repeated.
-
-        Raises `ClusterFailed` and `SshFailed`. The caller sets the deadline.
-        """
+    @asynccontextmanager
+    async def log_in(self, member: RememberedMember, key: KeyPair) -> AsyncIterator[Session]:
         host_keys = await self.member_keys.of(member)
-        login = (member.address, self.ssh.port, self.ssh.user, self.key, host_keys)
-        async with connect(*login) as session:
-            done = await session.run(commands.remove_user_command(self.user))
-            if await self._accepts_token(member):
-                raise ClusterFailed(f"{member.name} did not delete the user {self.user}: {done.last_lines}")
-            done = await session.run(remove_key_command(self.key.body))
-        if done.exit_status != 0:
-            raise ClusterFailed(f"{member.name} did not remove provd's SSH key: {done.last_lines}")
-        try:
-            async with connect(*login):
-                raise ClusterFailed(f"{member.name} still accepts provd's SSH key")
-        except AuthRefused:
-            return
+        async with connect(member.address, self.ssh.port, self.ssh.user, key, host_keys) as session:
+            yield session
 
-    async def _accepts_token(self, member: RememberedMember) -> bool:
+    async def accepts_key(self, member: RememberedMember, key: KeyPair) -> bool:
+        try:
+            async with self.log_in(member, key):
+                return True
+        except AuthRefused:
+            return False
+
+    async def accepts_token(self, member: RememberedMember, token: ApiToken) -> bool:
         async with open_client(fingerprint=member.fingerprint) as client:
             try:
-                await Member.at(member.address, self.api_port, client).use_token(self.token)
+                await Member.at(member.address, self.api_port, client).use_token(token)
             except LoginRefused:
                 return False
         return True
+
+
+async def revoke(verifier: Verifier, member: RememberedMember, key: KeyPair, token: ApiToken) -> None:
+    """The key goes last, so that a failed attempt can be repeated.
+
+    Raises `ClusterFailed` and `SshFailed`. The caller sets the deadline.
+    """
+    async with verifier.log_in(member, key) as session:
+        done = await session.run(commands.remove_user_command(token.user))
+        if await verifier.accepts_token(member, token):
+            raise ClusterFailed(f"{member.name} did not delete the user {token.user}: {done.last_lines}")
+        done = await session.run(remove_key_command(key.body))
+    if done.exit_status != 0:
+        raise ClusterFailed(f"{member.name} did not remove provd's SSH key: {done.last_lines}")
+    if await verifier.accepts_key(member, key):
+        raise ClusterFailed(f"{member.name} still accepts provd's SSH key")

@@ -65,3 +65,14 @@ def parse_token(output: str) -> ApiToken | None:
 def remove_user_command(user: str) -> str:
     """Also removes its tokens and permissions."""
     return shell(f'{TOKENS}remove_user "$1"', user)
+
+
+def remove_token_command(name: str) -> str:
+    """`name` is USER@REALM!ID."""
+    return shell(f'{TOKENS}remove_token "$@"', *name.split("!", 1))
+
+
+def list_access_command(user: str) -> str:
+    """Prints all users as JSON, root's authorized keys, and `token ID` for each token of `user`."""
+    users = f'pveum user list --output-format json && cat "${{PROVD_ROOT:-}}{KEYS}" && echo || exit'
+    return shell(f"{TOKENS}{users}\ntoken_ids \"$1\" | sed 's/^/token /'", user)

@@ -3,20 +3,23 @@
 provd stores such a cluster like one that it has created. The password is only used within one request.
 """
 
-from collections.abc import Sequence
+from collections.abc import AsyncIterator, Sequence
+from contextlib import asynccontextmanager
+from datetime import datetime
 from typing import Annotated
 
 import trio
 from attrs import field, frozen
 
 from provd.cluster.access import ClusterAccess
-from provd.cluster.api.member import Member
+from provd.cluster.api.member import ClusterStatus, Member
 from provd.cluster.connect.address import read_fingerprint, resolve
 from provd.cluster.connect.grant import Grant, Granted
 from provd.cluster.connect.login import log_in
-from provd.cluster.connect.revoke import Revocation, key_remains, user_remains
+from provd.cluster.connect.revoke import Verifier, key_remains, revoke, user_remains
 from provd.cluster.connect.single_node import ClusterOfOne
 from provd.cluster.connection import ClusterConnection
+from provd.cluster.credentials.api_token import ApiToken
 from provd.cluster.ssh.member_keys import MemberKeys
 from provd.config import fields
 from provd.config.provisioning import Config
@@ -52,6 +55,18 @@ class ConnectRequest:
     """If the node is in no cluster, provd makes it a cluster of one with this name."""
 
 
+@frozen(eq=False)
+class RootLogin:
+    request: ConnectRequest
+    address: IPAddress
+    root: Member
+    status: ClusterStatus
+
+    def member(self, at: datetime) -> RememberedMember:
+        name, fingerprint = self.root.node_name, self.request.fingerprint
+        return RememberedMember(name=name, address=str(self.address), fingerprint=fingerprint, seen_at=at)
+
+
 @frozen(kw_only=True, eq=False)
 class ClusterConnector:
     config: Config
@@ -65,14 +80,21 @@ class ClusterConnector:
     def is_busy(self) -> bool:
         return self._lock.locked()
 
+    @property
+    def verifier(self) -> Verifier:
+        return Verifier(
+            ssh=self.config.ssh, api_port=self.config.proxmox.api_port, member_keys=self.member_keys
+        )
+
     async def find(self, address: str) -> tuple[IPAddress, str]:
         """The IP address of a member, and its fingerprint. Raises `Invalid` and `Conflict`."""
         self._require_no_cluster()
         ip = await resolve(address, self.config.proxmox.api_port)
         return ip, await read_fingerprint(ip, self.config.proxmox.api_port)
 
-    async def connect(self, request: ConnectRequest, by: str) -> None:
-        """Raises `Invalid` and `Conflict` before anything has changed, and `ClusterFailed`."""
+    @asynccontextmanager
+    async def log_in(self, request: ConnectRequest) -> AsyncIterator[RootLogin]:
+        """It changes nothing. Raises `Invalid`, `Conflict` and `ClusterFailed`."""
         port = self.config.proxmox.api_port
         async with self._lock, open_client(fingerprint=request.fingerprint) as client:
             self._require_no_cluster()
@@ -80,54 +102,54 @@ class ClusterConnector:
             address = await resolve(request.address, port)
             root = Member.at(str(address), port, client)
             await log_in(root, request.password, request.second_factor)
-            name, new = await _cluster_of(root, request.create_cluster)
-            user = self.access.own_user
-            grant = Grant(
-                root=root,
-                address=address,
-                ssh=self.config.ssh,
-                key=KeyPair.generate(user),
-                user=user,
-                new_cluster=new,
-            )
-            # If provd is killed, this says what it may have left. The next attempt replaces both.
-            await self._note(
-                Event.CLUSTER_CONNECTING,
-                f"{by} connects the cluster {name}: provd adds a user and an SSH key called {user}"
-                + (f", and runs `pvecm create` on {root.node_name}" if new else ""),
-            )
-            failure: Exception | None = None
-            is_saved = False
-            try:
-                granted = await grant.run()
-                await self.fleet.change(
-                    lambda one: self._save(one, name, request.fingerprint, grant, granted)
-                )
-                is_saved = True
-            except (ClusterFailed, Conflict, StoreError) as exc:
-                failure = exc
-            finally:
-                if not is_saved:
-                    with trio.move_on_after(UNDO_SECONDS, shield=True):
-                        await grant.undo()
-                    cause = str(failure or "the request was interrupted")
-                    left = grant.leftovers or ["Nothing of provd is left in the cluster"]
-                    failure = ClusterFailed(f"the cluster is not connected: {cause}", evidence=left)
-                    with trio.move_on_after(WRITE_SECONDS, shield=True):
-                        await self._note(Event.CLUSTER_NOT_CONNECTED, str(failure), Level.WARNING)
-            if failure is not None:
-                raise failure
+            yield RootLogin(request, address, root, await root.status())
 
-    def _save(self, change: Change, name: str, fingerprint: str, grant: Grant, granted: Granted) -> None:
+    async def connect(self, login: RootLogin, by: str) -> None:
+        """Within `log_in`. Raises `Conflict` before anything has changed, and `ClusterFailed`."""
+        root, address = login.root, login.address
+        name, new = await _cluster_of(root, login.status, login.request.create_cluster)
+        user = self.access.own_user
+        grant = Grant(
+            root=root,
+            address=address,
+            ssh=self.config.ssh,
+            key=KeyPair.generate(user),
+            user=user,
+            new_cluster=new,
+        )
+        # If provd is killed, this says what it may have left. The next attempt replaces both.
+        await self._note(
+            Event.CLUSTER_CONNECTING,
+            f"{by} connects the cluster {name}: provd adds a user and an SSH key called {user}"
+            + (f", and runs `pvecm create` on {root.node_name}" if new else ""),
+        )
+        failure: Exception | None = None
+        is_saved = False
+        try:
+            granted = await grant.run()
+            await self.fleet.change(lambda one: self._save(one, name, login, grant, granted))
+            is_saved = True
+        except (ClusterFailed, Conflict, StoreError) as exc:
+            failure = exc
+        finally:
+            if not is_saved:
+                with trio.move_on_after(UNDO_SECONDS, shield=True):
+                    await grant.undo()
+                cause = str(failure or "the request was interrupted")
+                left = grant.leftovers or ["Nothing of provd is left in the cluster"]
+                failure = ClusterFailed(f"the cluster is not connected: {cause}", evidence=left)
+                with trio.move_on_after(WRITE_SECONDS, shield=True):
+                    await self._note(Event.CLUSTER_NOT_CONNECTED, str(failure), Level.WARNING)
+        if failure is not None:
+            raise failure
+
+    def _save(self, change: Change, name: str, login: RootLogin, grant: Grant, granted: Granted) -> None:
         require_no_operations(change.db)
         node = grant.root.node_name
         self.access.plan(change.db, name, None, grant.key)
-        self.access.set_created(change.db, grant.address, fingerprint, granted.token)
+        self.access.set_created(change.db, grant.address, login.request.fingerprint, granted.token)
         members.forget(change.db, [one.name for one in members.everyone(change.db)])
-        first = RememberedMember(
-            name=node, address=str(grant.address), fingerprint=fingerprint, seen_at=change.at
-        )
-        members.remember(change.db, [first])
+        members.remember(change.db, [login.member(change.at)])
         members.pin_host_keys(change.db, node, granted.host_keys)
         message = f"connected to the cluster {name} via {node}, with the API token {granted.token.name}"
         change.note(NewActivity(event=Event.CLUSTER_CONNECTED, message=message))
@@ -144,15 +166,8 @@ class ClusterConnector:
             if row is None or known.token is None or known.key is None:
                 raise Conflict("provd is not connected to a cluster")
             self.fleet.store.read(require_no_operations)
-            revocation = Revocation(
-                key=known.key,
-                token=known.token,
-                ssh=self.config.ssh,
-                api_port=self.config.proxmox.api_port,
-                member_keys=self.member_keys,
-            )
-            failures = await self._revoke(revocation)
-            left = [user_remains(revocation.user), key_remains(known.key)] if failures else []
+            failures = await self._revoke(known.key, known.token)
+            left = [user_remains(known.token.user), key_remains(known.key)] if failures else []
             if failures and not force:
                 raise ClusterFailed(
                     f"token and key could not be removed: {'; '.join(failures)}",
@@ -174,13 +189,13 @@ class ClusterConnector:
                 await self.fleet.change(write, deletes_secrets=True)
             return left
 
-    async def _revoke(self, revocation: Revocation) -> list[str]:
+    async def _revoke(self, key: KeyPair, token: ApiToken) -> list[str]:
         """The error of each member, unless one of them has done it."""
         failures = []
         for member in self.connection.remembered():
             try:
                 with trio.fail_after(REVOKE_SECONDS):
-                    await revocation.run(member)
+                    await revoke(self.verifier, member, key, token)
             except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
                 failures.append(str(exc) or f"{member.name} did not respond")
             else:
@@ -193,16 +208,17 @@ class ClusterConnector:
                 f"{self.config.source} names the cluster at {node}. To connect one here, remove "
                 "proxmox.existing_node and join_fingerprint there, and restart provd"
             )
-        if (row := self.access.created) is not None and row.exists:
+        if (row := self.access.created) is not None and row.exists and not self.access.is_lost:
             raise Conflict(f"provd is connected to the cluster {row.name}. Disconnect it first")
 
     async def _note(self, event: Event, message: str, level: Level = Level.INFO) -> None:
         await self.fleet.note(NewActivity(event=event, message=message, level=level))
 
 
-async def _cluster_of(root: Member, new_name: str | None) -> tuple[str, ClusterOfOne | None]:
+async def _cluster_of(
+    root: Member, status: ClusterStatus, new_name: str | None
+) -> tuple[str, ClusterOfOne | None]:
     """Its name, and the plan if it has to be created. Raises `Conflict` if provd cannot use it."""
-    status = await root.status()
     if status.name is None:
         new = await ClusterOfOne.plan(root, status, new_name)
         return new.name, new

@@ -22,6 +22,8 @@ _SCRIPT = f"large={LARGE}\n" + files(__package__).joinpath("stock.sh").read_text
 _COVERED = files(__package__).joinpath("covered.sh").read_text()
 _RECORD = re.compile(r"([fldstopmx]) ([0-9]{1,20}) ([0-9]{1,10}) (\S+) (.+)", re.DOTALL)
 _NO_DISK = ("proc", "sys", "dev", "run", "etc/pve")
+COPIES = "var/lib/provd-copies"
+"""provd's copies of itself. They are no part of a system, and a new one gets them again."""
 
 _ALTERNATIVE = "*"
 """In place of a package: the link belongs to update-alternatives."""
@@ -60,7 +62,7 @@ async def read_stock(run: Run, system: Settings, orphans: Collection[str], secon
         *_NO_DISK,
         *(path for path, is_kept in kept.items() if is_kept or mounts.GUEST_VOLUME.search(path)),
     }
-    patterns = [*_NO_DISK, *find_patterns(path for path in skipped if _is_on_disk(path))]
+    patterns = [*_NO_DISK, COPIES, *find_patterns(path for path in skipped if _is_on_disk(path))]
     # The sum of a large directory must hide neither what guests use nor another file system.
     depths = dict.fromkeys({*mounts.guest_directories(system), *(kept.keys() - skipped)}, 0) | dict.fromkeys(
         mounts.storage_directories(system), 2

@@ -1,6 +1,7 @@
 """Connects and disconnects an existing cluster, and imports its members."""
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import Annotated, TypedDict
 
 from attrs import frozen
@@ -51,9 +52,16 @@ class ImportView(TypedDict):
     """Why provd could not list the members. It tries again by itself."""
 
 
+class ConnectedView(ImportView):
+    other_copies: Sequence[str]
+    """The nodes with copies of a former provd. `POST /api/recovery/restore` recovers it."""
+    other_access: Sequence[str]
+    """The users, tokens and SSH keys of another provd."""
+
+
 class DisconnectedView(TypedDict):
     left: Sequence[str]
-    """What may remain in the cluster, and how to remove it. Empty: token and key are gone."""
+    """What may remain in the cluster, and how to remove it. Empty: nothing of provd is left."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -68,9 +76,12 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @routes.post("/connection")
     @endpoint
-    async def connect_cluster(body: ConnectRequest) -> Created[ImportView]:
+    async def connect_cluster(body: ConnectRequest) -> Created[ConnectedView]:
         """Give provd its own API token and SSH key in an existing cluster, and import the members."""
-        await parts.cluster_connector.connect(body, g.actor)
+        search = parts.recovery.search
+        async with parts.cluster_connector.log_in(body) as login:
+            await search.offer_without_quorum(login)
+            await parts.cluster_connector.connect(login, g.actor)
         skipped: Mapping[str, str] = {}
         problem = ""
         try:
@@ -78,7 +89,11 @@ def blueprint(parts: Parts) -> Blueprint:
         except (ClusterFailed, Conflict) as exc:
             problem = str(exc)
         await parts.cluster_monitor.look(check_ssh=True)
-        return Created(import_view(parts, skipped, problem))
+        with suppress(ClusterFailed):  # The page Cluster shows that no member responds.
+            await search.look()
+        found = parts.recovery.copies.state
+        view = import_view(parts, skipped, problem)
+        return Created({**view, "other_copies": found.other_copies, "other_access": found.other_access})
 
     @routes.delete("/connection")
     @endpoint
@@ -86,9 +101,10 @@ def blueprint(parts: Parts) -> Blueprint:
         *, force: Annotated[bool, "Also if provd cannot remove its token and key."] = False
     ) -> DisconnectedView:
         """Remove provd's API token and SSH key from the cluster, and forget it. Its members keep running."""
+        copies = parts.recovery.copies.remains()
         left = await parts.cluster_connector.disconnect(g.actor, force=force)
         parts.cluster_monitor.last = None
-        return {"left": left}
+        return {"left": [*left, *copies]}
 
     @routes.post("/import")
     @endpoint
@@ -124,6 +140,7 @@ def connection_context(parts: Parts) -> Mapping[str, object]:
         "missing_members": [one for one in members if one["host_id"] is None],
         "server_types": list(parts.server_types.current.values()),
         "default_server_type": default_server_type(parts.server_types),
+        "access_is_lost": parts.cluster_access.is_lost,
         "file_node": parts.config.proxmox.existing_node,
         "config_file": parts.config.source,
     }

@@ -124,6 +124,17 @@ ROUTES = (
     RouteClass(r"/api/images/uploads/{}", Plane.OPERATOR, 1024 * KIB, Body.CHUNK, write=Role.ADMIN),
     RouteClass(r"/api/images(/.+)?", Plane.OPERATOR, 64 * KIB, Body.JSON, write=Role.ADMIN),
     RouteClass(r"/api/cluster/connection(/.+)?", Plane.OPERATOR, 4 * KIB, Body.JSON, write=Role.ADMIN),
+    RouteClass(r"/api/recovery/upload", Plane.OPERATOR, 1024 * KIB, Body.CHUNK, write=Role.ADMIN),
+    RouteClass(r"/api/recovery", Plane.OPERATOR, 32 * KIB, Body.JSON, write=Role.ADMIN),
+    RouteClass(
+        r"/api/recovery/.+",
+        Plane.OPERATOR,
+        32 * KIB,
+        Body.JSON,
+        read=Role.ADMIN,
+        write=Role.ADMIN,
+        secrets=True,
+    ),
     RouteClass(r"/api/logins(/token)?", Plane.PUBLIC, 1 * KIB, Body.JSON),
     RouteClass(r"/api/tokens/own", Plane.OPERATOR, 0, write=Role.VIEW),
     RouteClass(
@@ -146,7 +157,7 @@ ROUTES = (
     RouteClass(r"/events|/metrics", Plane.OPERATOR, 0),
     RouteClass(r"/access|/settings", Plane.OPERATOR, 0, read=Role.ADMIN, page=True),
     RouteClass(
-        r"/|/hosts/.+|/ops/.+|/images|/doctor|/cluster|/security",
+        r"/|/hosts/.+|/ops/.+|/images|/doctor|/cluster|/security|/recovery",
         Plane.OPERATOR,
         64 * KIB,
         Body.FORM,

@@ -1,0 +1,80 @@
+"""The copies in a directory of provd's machine, such as the mount of a NAS."""
+
+import errno
+import filecmp
+import os
+import re
+import shutil
+from collections.abc import Callable
+from datetime import datetime
+from pathlib import Path
+from typing import TypeVar
+
+import trio
+
+from provd.domain.errors import StoreError
+from provd.recovery.contents import require_room
+from provd.recovery.copy_file import outdated, owner_of
+from provd.system.files import sync_path
+
+T = TypeVar("T")
+
+MARKER = ".provd-copies"
+"""Without it, the directory is only the empty mount point of a share."""
+MOUNTS = Path("/proc/self/mounts")
+REMOTE = re.compile(r"nfs4?|cifs|smb3|ceph|fuse\.(sshfs|rclone|glusterfs|ceph-fuse)")
+SECONDS = 900.0
+FIRST_SECONDS = 20.0
+
+
+async def prepare(directory: Path) -> None:
+    """Mark a directory that the owner has named. Raises `StoreError`."""
+    await _in_thread(directory, (directory / MARKER).touch, FIRST_SECONDS)
+
+
+async def put_copy(directory: Path, copy: Path, keyed_at: datetime) -> bool:
+    """Returns whether the directory is on another machine. Raises `StoreError`."""
+
+    def put() -> bool:
+        if not (directory / MARKER).exists():
+            raise StoreError(f"it is not mounted, or its file {MARKER} is gone. Mount it, or name it again")
+        require_room(directory, copy.stat().st_size)
+        draft = directory / f"provd-{owner_of(copy.name)}.partial"
+        try:
+            shutil.copyfile(copy, draft)
+            with draft.open("rb") as written:
+                os.fsync(written.fileno())
+                os.posix_fadvise(written.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+            if not filecmp.cmp(copy, draft, shallow=False):
+                raise StoreError("the copy differs when it is read back")
+            draft.replace(directory / copy.name)
+        finally:
+            draft.unlink(missing_ok=True)
+        sync_path(directory)
+        for name in outdated(os.listdir(directory), copy.name, keyed_at):
+            (directory / name).unlink()
+        return is_remote(directory.resolve(), MOUNTS.read_text(errors="replace"))
+
+    return await _in_thread(directory, put, SECONDS)
+
+
+def is_remote(directory: Path, mounts: str) -> bool:
+    """A second disk, or a directory that a container gets from its node, dies with the machine."""
+    rows = [line.split() for line in mounts.splitlines()]
+    kinds = {Path(row[1].replace(r"\040", " ")): row[2] for row in rows}
+    kind = next((kinds[one] for one in (directory, *directory.parents) if one in kinds), "")
+    return REMOTE.fullmatch(kind) is not None
+
+
+async def _in_thread(directory: Path, work: Callable[[], T], seconds: float) -> T:
+    """A share whose server is down can block a thread for ever."""
+    try:
+        with trio.fail_after(seconds):
+            return await trio.to_thread.run_sync(work, abandon_on_cancel=True)
+    except trio.TooSlowError as exc:
+        raise StoreError("it does not respond") from exc
+    except OSError as exc:
+        allow = f"Allow it with `systemctl edit provd`: ReadWritePaths=-{directory} under [Service]"
+        raise StoreError(
+            f"provd cannot write there: {exc.strerror}", advice=[allow] if exc.errno == errno.EROFS else []
+        ) from exc

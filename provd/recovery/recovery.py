@@ -1,0 +1,87 @@
+"""The parts of the recovery, and its one check."""
+
+from attrs import frozen
+
+from provd.cluster.changes import ClusterAdmin
+from provd.cluster.status.monitor import ClusterMonitor
+from provd.domain.checks import Check, warning
+from provd.operations.onboarding.connect_cluster import ClusterConnector
+from provd.recovery import lockout
+from provd.recovery.contents import Contents
+from provd.recovery.copies import Copies
+from provd.recovery.handover import Handover
+from provd.recovery.lockout import Lockout
+from provd.recovery.restore import Restorer
+from provd.recovery.search import Search
+from provd.recovery.survival import NAME, WOULD_NOT, check_copies
+from provd.store.database import now
+from provd.system.keys import RESTORE_KEY
+
+
+@frozen(kw_only=True, eq=False)
+class Recovery:
+    copies: Copies
+    search: Search
+    restorer: Restorer
+    handover: Handover
+
+    @classmethod
+    def build(
+        cls, contents: Contents, connector: ClusterConnector, admin: ClusterAdmin, monitor: ClusterMonitor
+    ) -> "Recovery":
+        access, connection, fleet = contents.access, connector.connection, connector.fleet
+        copies = Copies(
+            contents=contents,
+            connection=connection,
+            admin=admin,
+            lockout=Lockout(access, connection, monitor, connector.verifier, fleet),
+            fleet=fleet,
+        )
+        return cls(
+            copies=copies,
+            search=Search(access, copies),
+            restorer=Restorer(contents, copies, connector),
+            handover=Handover(
+                access=access,
+                connection=connection,
+                admin=admin,
+                verifier=connector.verifier,
+                seal=contents.seal,
+                fleet=fleet,
+            ),
+        )
+
+    def check(self) -> Check | None:
+        """The most urgent warning. None: provd would survive, or the owner has declined. It does no I/O
+        except for small queries."""
+        state = self.copies.state
+        if self.copies.lockout.is_locked_out:
+            return warning(NAME, lockout.MESSAGE, advice=lockout.ADVICE)
+        if self.copies.contents.access.is_lost:
+            return warning(
+                NAME,
+                "provd cannot read its access to the cluster: it was encrypted with another sealing key.",
+                advice=f"{RESTORE_KEY}. Or recover provd from a copy, or connect the cluster again.",
+            )
+        if self.handover.is_owed:
+            return warning(
+                NAME,
+                "The former provd can still log in to the cluster.",
+                self.handover.problem,
+                "Keep it off. provd locks it out as soon as the cluster has quorum.",
+            )
+        if self.copies.key is not None:
+            return check_copies(state, self.copies.places, now())
+        if state.declined:
+            return None
+        if state.other_copies:
+            return warning(
+                NAME,
+                f"{WOULD_NOT}. The nodes have copies of a former provd, with its hosts and saved settings.",
+                advice="Give its recovery key: `provd recovery restore`. Without it, they are lost.",
+            )
+        return warning(
+            NAME,
+            f"{WOULD_NOT}: its hosts, settings and the saved settings of all nodes would be lost.",
+            advice="Turn on copies and save the recovery key: `provd recovery on`. Or decline them.",
+        )

@@ -1,0 +1,145 @@
+"""Looks for what another provd has left in the cluster, and finds the newest good copy."""
+
+from collections.abc import AsyncIterator, Mapping, Sequence
+from contextlib import asynccontextmanager, suppress
+from functools import partial
+from pathlib import Path
+
+import trio
+from attrs import frozen
+
+from provd.cluster.access import ClusterAccess
+from provd.config.provisioning import SshSection
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.errors import ClusterFailed, Conflict, Invalid, NeedsAnswer
+from provd.operations.onboarding.connect_cluster import RootLogin
+from provd.recovery import nodes
+from provd.recovery.contents import require_room
+from provd.recovery.copies import Copies
+from provd.recovery.copy_file import BadCopy, OtherKey, owner_of, read_summary, verify
+from provd.recovery.key import FIELD, CopyKey
+from provd.recovery.others import Others, find_others, remove_others
+from provd.store.host_changes import Change
+from provd.store.recovery import recovery
+from provd.system.keys import KeyPair
+from provd.system.ssh import Session, connect, learn_host_key
+
+OTHER_KEY = "the copies were made with another recovery key. Use the key that you have downloaded last"
+
+
+@frozen(eq=False)
+class Search:
+    access: ClusterAccess
+    copies: Copies
+
+    async def offer_without_quorum(self, login: RootLogin) -> None:
+        """Raises `NeedsAnswer` if a connection is impossible now, but a recovery is not."""
+        with suppress(ClusterFailed):
+            if not login.status.quorate and await nodes.read_heads(login.root):
+                raise NeedsAnswer(
+                    f"the member {login.root.node_name} has no quorum, so provd cannot connect. But it has "
+                    "copies of a former provd. To recover that one, give its recovery key: "
+                    f"`provd recovery restore {login.address}`",
+                    FIELD,
+                )
+
+    async def look(self) -> None:
+        """Save what other provds have in the cluster. Raises `ClusterFailed` if no member tells."""
+
+        async def read(session: Session) -> tuple[bool, Others]:
+            return bool(await self._foreign_copies(session)), await find_others(session, own)
+
+        own = self.access.credentials
+        found, problems = await nodes.on_each(self.copies.admin.open_node, self.copies.members, read)
+        if not found:
+            raise ClusterFailed("; ".join(problems.values()) or "provd has no cluster: connect one first")
+        holders = tuple(name for name, (has_copies, _) in found.items() if has_copies)
+        access = tuple(dict.fromkeys(name for _, others in found.values() for name in others.names))
+
+        def save(change: Change) -> None:
+            before = recovery.state(change.db)
+            recovery.update(change.db, other_copies=holders, other_access=access)
+            if (holders or access) and (holders, access) != (before.other_copies, before.other_access):
+                things = [*access, *([f"copies on {', '.join(holders)}"] if holders else [])]
+                message = f"another provd has {', '.join(things)}. Recover or remove it on the page Recovery"
+                change.note(NewActivity(event=Event.RECOVERY_FOUND, message=message, level=Level.WARNING))
+
+        await self.copies.fleet.change(save)
+
+    async def remove(self, by: str, *, with_copies: bool) -> Mapping[str, str]:
+        """Remove the access of other provds. Returns the nodes that were not cleaned, with the reason."""
+        own, turn = self.access.credentials, trio.Lock()
+
+        async def remove(session: Session) -> None:
+            async with turn:  # All members share users and keys.
+                await remove_others(session, await find_others(session, own), own)
+            if with_copies:
+                await nodes.remove_copies(session, await self._foreign_copies(session))
+
+        done, problems = await nodes.on_each(self.copies.admin.open_node, self.copies.members, remove, 180.0)
+        if not done:
+            raise ClusterFailed("; ".join(problems.values()) or "provd has no cluster: connect one first")
+        message = f"{by} removed the access of other provds"
+        message += f", and their copies on {', '.join(done)}" if with_copies else ""
+        await self.copies.fleet.note(NewActivity(event=Event.RECOVERY_CHANGED, message=message))
+        await self.look()
+        return problems
+
+    async def _foreign_copies(self, session: Session) -> list[str]:
+        """Without a key, provd cannot use those with its own ID either."""
+        own = self.copies.owner if self.copies.key is not None else ""
+        return [name for name in await nodes.list_copies(session) if owner_of(name) != own]
+
+
+async def borrow_access(login: RootLogin, key: CopyKey, ssh: SshSection) -> tuple[nodes.OpenNode, list[str]]:
+    """A cluster without quorum cannot add an SSH key, so this uses the one at the start of a copy.
+
+    Raises `Refused` and `ClusterFailed`.
+    """
+    seed, errors = b"", list[BadCopy]()
+    for head in await nodes.read_heads(login.root):
+        try:
+            seed = seed or read_summary(head, key).ssh_key
+        except BadCopy as exc:
+            errors.append(exc)
+    if not seed:
+        if errors and all(isinstance(one, OtherKey) for one in errors):
+            raise Invalid(OTHER_KEY, FIELD)
+        raise Conflict(f"{login.root.node_name} has no usable copy. Try another member, or a file")
+    addresses = {one.name: str(one.ip) for one in login.status.nodes if one.online and one.ip is not None}
+    addresses[login.root.node_name] = str(login.address)
+
+    @asynccontextmanager
+    async def open_node(name: str) -> AsyncIterator[Session]:
+        # Any host key will do: nothing secret is sent, and the recovery key authenticates the copy.
+        host_key = await learn_host_key(addresses[name], ssh.port)
+        pair = KeyPair(seed, "of the former provd")
+        async with connect(addresses[name], ssh.port, ssh.user, pair, [host_key.line]) as session:
+            yield session
+
+    return open_node, sorted(addresses)
+
+
+async def fetch_newest(
+    open_node: nodes.OpenNode, names: Sequence[str], key: CopyKey, target: Path
+) -> tuple[str, list[str]]:
+    """Write it to `target`. Returns its node, and what was skipped. Raises `Refused` and `StoreError`."""
+    listed, problems = await nodes.on_each(open_node, names, nodes.list_copies)
+    skipped = [f"{node} could not be searched: {problem}" for node, problem in problems.items()]
+    copies = [(name, node, length) for node, found in listed.items() for name, length in found.items()]
+    with_other_key = []
+    for name, node, length in sorted(copies, reverse=True):
+        require_room(target.parent, 2 * length)
+        fetch = partial(nodes.fetch_copy, name=name, length=length, target=target)
+        problem = (await nodes.on_each(open_node, [node], fetch, nodes.TRANSFER_SECONDS))[1].get(node)
+        try:
+            if problem is None:
+                await trio.to_thread.run_sync(verify, target, key)
+                return node, skipped
+        except BadCopy as exc:
+            problem = str(exc)
+            with_other_key.append(isinstance(exc, OtherKey))
+        skipped.append(f"Skipped {name} on {node}: {problem}")
+    if with_other_key and all(with_other_key):
+        raise Invalid(OTHER_KEY, FIELD)
+    raise Conflict("no node has a usable copy", evidence=skipped, advice=["If you have a file, use that"])

@@ -1,0 +1,51 @@
+"""Whether provd would survive its machine."""
+
+from collections.abc import Mapping, Sequence
+from datetime import datetime, timedelta
+
+from provd.domain.checks import Check, warning
+from provd.store.recovery.recovery import Kind, Place, State
+
+NAME = "Recovery"
+OFFLINE = "it is offline"
+TOO_OLD: Mapping[Kind, timedelta] = {
+    Kind.NODE: timedelta(days=2),
+    Kind.DIRECTORY: timedelta(days=2),
+    Kind.FILE: timedelta(days=30),
+}
+WOULD_NOT = "provd would not survive its machine"
+
+
+def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check | None:
+    """While copies are on. None: all is well."""
+    evidence = "; ".join(f"{one.name}: {one.problem}" for one in places if one.problem)
+    if message := overdue(state, places, at):
+        return warning(NAME, f"{message}.", evidence, "Run `provd recovery copy`, or download a copy.")
+    if not any(_is_fresh(one, at) and one.problem != OFFLINE for one in places):
+        return warning(
+            NAME,
+            f"{WOULD_NOT}: no other machine that is online has a copy.",
+            evidence,
+            "Name a directory on a NAS, or download a copy to another machine.",
+        )
+    if failing := [one.name for one in places if one.problem not in ("", OFFLINE)]:
+        message = f"The last copy of provd was not saved on {', '.join(failing)}."
+        return warning(NAME, message, evidence, "Correct that, and run `provd recovery copy`.")
+    return None
+
+
+def overdue(state: State, places: Sequence[Place], at: datetime) -> str:
+    """Empty unless all copies on other machines are too old. The text stays the same until there is one."""
+    if any(_is_fresh(one, at) for one in places):
+        return ""
+    if times := [one.taken_at for one in places if one.is_elsewhere and one.taken_at is not None]:
+        return f"The newest copy of provd on another machine is from {max(times):%Y-%m-%d}, which is too old"
+    if state.keyed_at is not None and at - state.keyed_at > TOO_OLD[Kind.NODE]:
+        return f"{WOULD_NOT}: no other machine has got a copy since {state.keyed_at:%Y-%m-%d}"
+    return ""
+
+
+def _is_fresh(place: Place, at: datetime) -> bool:
+    return (
+        place.is_elsewhere and place.taken_at is not None and abs(at - place.taken_at) <= TOO_OLD[place.kind]
+    )

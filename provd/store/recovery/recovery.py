@@ -1,0 +1,106 @@
+"""Whether provd makes copies of itself, where they are, and what a recovery has left to do."""
+
+import json
+from collections.abc import Sequence
+from datetime import datetime
+from enum import StrEnum
+from typing import Any
+
+from attrs import asdict, evolve, frozen
+
+from provd.store.database import Db, optional_moment, timestamp
+
+_TIMES = ("keyed_at", "named_at", "tried_at", "recovered_at")
+_LISTS = ("other_copies", "other_access", "notes")
+
+
+@frozen(kw_only=True)
+class State:
+    """The migration describes the fields."""
+
+    lineage: str
+    sealed_key: bytes | None
+    keyed_at: datetime | None
+    declined: bool
+    directory: str
+    named_at: datetime | None
+    tried_at: datetime | None
+    mark: str
+    notified: str
+    other_copies: tuple[str, ...]
+    other_access: tuple[str, ...]
+    sealed_former: bytes | None
+    recovered_at: datetime | None
+    notes: tuple[str, ...]
+
+
+class Kind(StrEnum):
+    NODE = "node"
+    DIRECTORY = "directory"
+    FILE = "file"
+
+
+@frozen(kw_only=True)
+class Place:
+    name: str
+    kind: Kind
+    taken_at: datetime | None = None
+    is_elsewhere: bool = False
+    problem: str = ""
+
+
+def state(db: Db) -> State:
+    row = dict(db.execute("SELECT * FROM recovery").fetchone())
+    del row["id"]
+    row |= {name: optional_moment(row[name]) for name in _TIMES}
+    row |= {name: tuple(json.loads(row[name])) for name in _LISTS}
+    return State(**row | {"declined": bool(row["declined"])})
+
+
+def update(db: Db, **changes: Any) -> None:
+    """Change these fields of `State`."""
+    row = asdict(evolve(state(db), **changes))
+    row |= {name: row[name] and timestamp(row[name]) for name in _TIMES}
+    row |= {name: json.dumps(row[name]) for name in _LISTS}
+    db.execute(f"UPDATE recovery SET {', '.join(f'{name} = :{name}' for name in changes)}", row)
+
+
+def places(db: Db) -> list[Place]:
+    return [
+        Place(
+            name=row["name"],
+            kind=Kind(row["kind"]),
+            taken_at=optional_moment(row["taken_at"]),
+            is_elsewhere=bool(row["is_elsewhere"]),
+            problem=row["problem"],
+        )
+        for row in db.execute("SELECT * FROM copy_places ORDER BY kind DESC, name")
+    ]
+
+
+def put_place(db: Db, place: Place) -> None:
+    db.execute(
+        """INSERT OR REPLACE INTO copy_places (name, kind, taken_at, is_elsewhere, problem)
+           VALUES (?, ?, ?, ?, ?)""",
+        (
+            place.name,
+            place.kind,
+            place.taken_at and timestamp(place.taken_at),
+            place.is_elsewhere,
+            place.problem,
+        ),
+    )
+
+
+def forget_places(db: Db, kind: Kind | None = None) -> None:
+    db.execute("DELETE FROM copy_places WHERE kind = coalesce(?, kind)", (kind,))
+
+
+def newest(db: Db, events: Sequence[str]) -> tuple[int | None, int | None]:
+    """The IDs of the last activity row with one of `events`, and of the last snapshot."""
+    marks = ", ".join("?" * len(events))
+    row = db.execute(
+        f"SELECT (SELECT max(id) FROM activity WHERE event IN ({marks})), (SELECT max(id) FROM snapshots)",
+        events,
+    ).fetchone()
+    return row[0], row[1]

@@ -1,0 +1,72 @@
+"""The page Recovery, and the questions of the dialog that connects a cluster."""
+
+import shutil
+
+from playwright.sync_api import expect
+
+from browser.homelab import open_homelab
+from browser.pages import open_page
+from deploy.lab.homelab import CLUSTER_IP
+from deploy.lab.new_installation import as_new_installation
+
+
+def start_anew(lab):
+    for file in lab.world.database.parent.glob("provd.db*"):
+        file.unlink()
+    (lab.world.database.parent / "sealing.key").unlink(missing_ok=True)
+    shutil.rmtree(lab.world.database.parent / "images", ignore_errors=True)
+    lab.start()
+
+
+def connect(page, world):
+    open_page(page, "/cluster")
+    page.get_by_label("Address of any member").fill(CLUSTER_IP)
+    page.get_by_role("button", name="Continue").click()
+    page.get_by_label("Password of root@pam").fill(world.password)
+    page.get_by_role("button", name="Connect", exact=True).click()
+
+
+def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, screenshots, witness):
+    with open_homelab(tmp_path / "lab") as lab:
+        world = lab.world
+        as_new_installation(world.lab)
+        with world.cluster.edit() as state:
+            state.name = None
+        (world.cluster.pve / "corosync.conf").unlink()
+        witness.announce("status of 409")
+        start_anew(lab)
+        page = visit(lab, motion="reduce")
+        connect(page, world)
+        page.get_by_label("To agree, name the new cluster").fill("home")
+        screenshots.look(page, "connect: a single node")
+        page.get_by_role("button", name="Connect", exact=True).click()
+        page.wait_for_url("**/")
+
+        open_page(page, "/recovery")
+        expect(page.get_by_text("would not survive its machine")).to_be_visible()
+        screenshots.look(page, "recovery: off")
+        with page.expect_download() as key:
+            page.get_by_role("button", name="Turn on and download the key").click()
+        expect(page.locator("#survives")).to_be_visible()
+        text = key.value.path().read_text()
+        assert page.locator("#new-key-value").inner_text() in text
+        with page.expect_download() as copy:
+            page.get_by_role("link", name="Download a copy").click()
+        copy.value.save_as(tmp_path / "copy")
+        screenshots.look(page, "recovery: on")
+
+        page.goto("about:blank")
+        lab.do(world.kill)
+        start_anew(lab)
+        page.goto(lab.sign_in_link())
+        page.get_by_role("button", name="Sign in").click()
+        page.wait_for_url("**/")
+        connect(page, world)
+        page.locator("#restore-key").fill(text)
+        page.get_by_label("Copy from a file").set_input_files(tmp_path / "copy")
+        screenshots.look(page, "recovery: a former provd")
+        witness.tolerate("net::ERR_")  # provd closes its connections for the takeover.
+        page.get_by_role("button", name="Recover", exact=True).click()
+        expect(page.locator("#recovered")).to_contain_text("What this provd had before")
+        expect(page.locator("#survives")).to_be_visible()
+        screenshots.look(page, "recovery: done")
