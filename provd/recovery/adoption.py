@@ -152,8 +152,8 @@ class Adoption:
         if (self.unpacked / FILES).exists():
             yield (
                 f"Its YAML files and credentials are in {kept / FILES}. Their server types, notification "
-                "targets and defaults for new hosts apply as settings. For other keys and for scripts, copy "
-                "the files to /etc/provd"
+                "targets and defaults for new hosts apply as settings. Copy other keys and scripts to "
+                "/etc/provd yourself, but not the former access to the cluster"
             )
         if manifest["only_in_files"]:
             yield f"These need the files: {', '.join(manifest['only_in_files'])}"

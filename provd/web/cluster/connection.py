@@ -50,9 +50,6 @@ class ImportView(TypedDict):
     members: Sequence[ImportedView]
     problem: str
     """Why provd could not list the members. It tries again by itself."""
-
-
-class ConnectedView(ImportView):
     other_copies: Sequence[str]
     """The nodes with copies of a former provd. `POST /api/recovery/restore` recovers it."""
     other_access: Sequence[str]
@@ -76,7 +73,7 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @routes.post("/connection")
     @endpoint
-    async def connect_cluster(body: ConnectRequest) -> Created[ConnectedView]:
+    async def connect_cluster(body: ConnectRequest) -> Created[ImportView]:
         """Give provd its own API token and SSH key in an existing cluster, and import the members."""
         search = parts.recovery.search
         async with parts.cluster_connector.log_in(body) as login:
@@ -91,9 +88,7 @@ def blueprint(parts: Parts) -> Blueprint:
         await parts.cluster_monitor.look(check_ssh=True)
         with suppress(ClusterFailed):  # The page Cluster shows that no member responds.
             await search.look()
-        found = parts.recovery.copies.state
-        view = import_view(parts, skipped, problem)
-        return Created({**view, "other_copies": found.other_copies, "other_access": found.other_access})
+        return Created(import_view(parts, skipped, problem))
 
     @routes.delete("/connection")
     @endpoint
@@ -128,6 +123,8 @@ def import_view(parts: Parts, skipped: Mapping[str, str], problem: str = "") -> 
             for one in members
         ],
         "problem": problem,
+        "other_copies": parts.recovery.copies.state.other_copies,
+        "other_access": parts.recovery.copies.state.other_access,
     }
 
 

@@ -290,3 +290,34 @@ async def test_reports_copies_that_are_too_old_once(protected):
         await until(world, lambda _: world.rows("SELECT 1 FROM recovery WHERE notified <> ''"))
         await world.stop()
     assert world.rows("SELECT count(*) FROM activity WHERE event = 'recovery.overdue'") == [(1,)]
+
+
+async def test_what_the_files_set_comes_back_as_settings(unconnected, tmp_path):
+    world, config, secret = unconnected, unconnected.lab.configuration, tmp_path / "secret"
+    types = world.lab.directory / "server-types.yaml"
+    secret.write_text("json://127.0.0.1/secret")
+    secret.chmod(0o600)
+    common = {"display_name": "NUC", "boot_disk": "/dev/nvme0n1", "hostname_prefix": "nuc"}
+    ipmi = {"driver": "ipmi", "address": "127.0.0.1", "username": "admin", "password_file": str(secret)}
+    fence = {"driver": "fence", "agent": "fence_dummy", "options": ["status_file=/x"]}
+    drivers = {"bmc": ipmi, "own": fence}
+    types.write_text(
+        json.dumps({"server_types": {key: common | {"power": [one]} for key, one in drivers.items()}})
+    )
+    world.configure(lambda it: it.update(notify={"phone": {"url_file": str(secret), "events": ["hardware"]}}))
+    await world.restart_killed()
+    (tmp_path / "key").write_text(key := new_recovery_key().reveal())
+    await world.call("PUT", PATH, {"recovery_key": key})
+    assert (await provd("recovery", "download", str(tmp_path / "copy"), config=config)).status == 0
+
+    types.unlink()
+    world.configure(lambda it: it.pop("notify"))
+    await lose_provd(world)
+    files = ("--key-file", str(tmp_path / "key"), "--file", str(tmp_path / "copy"))
+    done = await provd("recovery", "restore", *files, config=config)
+    assert "These need the files: the power drivers of the server type own\n" in done.err, done
+    sealed = {key for (key,) in world.rows("SELECT key FROM settings WHERE sealed IS NOT NULL")}
+    assert sealed == {"credentials.root_password_hash", "notify.phone", "server_types.bmc"}
+    await world.call("PATCH", "/api/settings", {"settings": {"install.country": "de"}})
+    [kept] = world.database.parent.glob(f"recovery-*/files{secret}")
+    assert kept.read_text() == secret.read_text()
