@@ -18,6 +18,7 @@ from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.create.create import ClusterCreation
 from provd.cluster.credentials.files import credentials_dir, read_cluster_credentials
+from provd.cluster.credentials.own_token import OwnToken
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.cluster.join.join import ClusterJoin
 from provd.cluster.leave.leave import ClusterLeave
@@ -99,6 +100,8 @@ from provd.profile.saved.snapshots import SnapshotFiles
 from provd.progress.boot_trail import BootTrail
 from provd.progress.deadlines import HostDeadlines
 from provd.progress.usual_times import UsualTimes
+from provd.recovery.contents import Contents
+from provd.recovery.recovery import Recovery
 from provd.settings.layers import open_server_types
 from provd.settings.settings import Settings
 from provd.store.change_signal import ChangeSignal
@@ -132,7 +135,6 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         settings = Settings(config, server_types, fleet, seal, notifier, environ)
         await settings.add_default_type()
         access = ClusterAccess(config, server_types, cluster, store, seal)
-        access.check()
         passwords = ClusterPasswords(access)
         logins = Logins()
         connection = ClusterConnection(access, store, fleet, logins)
@@ -293,6 +295,10 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 protection=protection,
                 survey=connection.survey,
             )
+            connector = ClusterConnector(
+                config=config, access=access, connection=connection, member_keys=member_keys, fleet=fleet
+            )
+            contents = Contents(config, environ, settings, server_types, notifier, access, store, seal)
             yield Parts(
                 config=config,
                 settings=settings,
@@ -313,9 +319,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 pending_updates=pending_updates,
                 ready_marker=ReadyMarker(access=access, fleet=fleet, survey=connection.survey),
                 cluster_creator=creator,
-                cluster_connector=ClusterConnector(
-                    config=config, access=access, connection=connection, member_keys=member_keys, fleet=fleet
-                ),
+                cluster_connector=connector,
+                recovery=Recovery.build(contents, connector, admin, monitor),
                 member_importer=importer,
                 machine_adder=MachineAdder(
                     config=config,
@@ -360,6 +365,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 node_watch=NodeWatch(fleet=fleet, connection=connection, admin=admin, monitor=monitor),
                 member_machines=member_machines,
                 cluster_access=access,
+                own_token=OwnToken(access, connection, admin, fleet),
                 boot_scripts=BootScripts(
                     config, server_types, fleet, tool_starter, installer_access, trail.heard, disk_reports
                 ),

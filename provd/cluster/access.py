@@ -4,6 +4,7 @@ It is the existing cluster of the configuration, or else the one that provd crea
 can appear at any time, so everything reads these values at each use.
 """
 
+from contextlib import suppress
 from ipaddress import ip_address
 
 from attrs import evolve, frozen
@@ -16,13 +17,13 @@ from provd.domain.errors import ConfigError, StoreError
 from provd.domain.hosts import Host, HostId, IPAddress
 from provd.domain.lifecycle import State
 from provd.domain.text.secrets import Secret
-from provd.store.cluster import created_cluster
+from provd.store.cluster import created_cluster, own_access
 from provd.store.cluster.created_cluster import CreatedCluster
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, Store
 from provd.system.keys import RESTORE_KEY, KeyPair, Seal
 
-KEY_IS_LOST = "If the key is lost, set proxmox.existing_node to a member of the cluster, and its credentials"
+KEY_IS_LOST = "If the key is lost, connect the cluster again"
 
 _KEY, _TOKEN = "created_cluster/key", "created_cluster/token"  # contexts of sealed values
 
@@ -47,20 +48,24 @@ class ClusterAccess:
     ) -> None:
         self._config = config
         self._server_types = server_types
-        self._credentials = credentials
+        self.from_files = credentials
         self._store = store
         self._seal = seal
         self._opened: _Created | None = None
 
     def check(self) -> None:
         """Raises `ConfigError` if the cluster was created with another sealing key."""
-        try:
-            self._created()
-        except StoreError as exc:
+        if self.is_lost:
             raise ConfigError(
                 "the credentials for the cluster that provd created are encrypted with another sealing key",
                 advice=[RESTORE_KEY, KEY_IS_LOST],
-            ) from exc
+            )
+
+    @property
+    def is_lost(self) -> bool:
+        """Whether the sealing key does not open the credentials. The cluster stays, so that checks block."""
+        created = self._created()
+        return created is not None and created.credentials.key is None
 
     @property
     def section(self) -> ProxmoxSection:
@@ -70,7 +75,24 @@ class ClusterAccess:
     @property
     def credentials(self) -> ClusterCredentials:
         created = self._created()
-        return created.credentials if created is not None else self._credentials
+        return created.credentials if created is not None else self._configured()
+
+    def _configured(self) -> ClusterCredentials:
+        """Those of the files. A renewed token applies until its file has another one."""
+        sealed = self._store.read_cached(own_access.sealed_token)
+        if sealed is not None:
+            with suppress(StoreError):
+                return evolve(self.from_files, token=self._open_token(sealed, self._successor))
+        return self.from_files
+
+    @property
+    def _successor(self) -> str:
+        """The context of a renewed token."""
+        token = self.from_files.token
+        return f"own_access/{self._seal.token(token.header if token is not None else '').reveal()}"
+
+    def _open_token(self, sealed: bytes, context: str) -> ApiToken:
+        return ApiToken.parse(Secret(self._seal.open(sealed, context).decode()))
 
     @property
     def created(self) -> CreatedCluster | None:
@@ -105,12 +127,14 @@ class ClusterAccess:
     @property
     def own_user(self) -> str:
         """provd's user in a cluster that it connects. Neither a person nor another provd has this name."""
-        return f"provd-{self._seal.token('cluster/user').reveal()[:8]}@pve"
+        derived = f"provd-{self._seal.token('cluster/user').reveal()[:8]}@pve"
+        return self._store.read_cached(own_access.user) or derived
 
     @property
     def is_connected(self) -> bool:
         """Whether an administrator has connected provd to an existing cluster."""
-        return self.created is not None and self._is_own(self.credentials.token)
+        is_recovered = self._store.read_cached(own_access.user) is not None
+        return self.created is not None and (is_recovered or self._is_own(self.credentials.token))
 
     def _is_own(self, token: ApiToken | None) -> bool:
         return token is not None and token.name.startswith(f"{self.own_user}!")
@@ -120,12 +144,20 @@ class ClusterAccess:
         sealed = self._seal.seal((key or KeyPair.generate(name)).seed, _KEY)
         created_cluster.put(db, CreatedCluster(name=name, first_host=first_host, sealed_key=sealed))
 
-    def set_created(self, db: Db, address: IPAddress, fingerprint: str, token: ApiToken) -> None:
+    def set_created(self, db: Db, address: IPAddress | str, fingerprint: str, token: ApiToken) -> None:
         row = created_cluster.get(db)
         assert row is not None, "a plan is only deleted while no host creates the cluster"
-        sealed = self._seal.seal(f"{token.name}={token.secret.reveal()}".encode(), _TOKEN)
+        sealed = self._seal.seal(token.text.reveal().encode(), _TOKEN)
         row = evolve(row, address=str(address), fingerprint=fingerprint, sealed_token=sealed)
         created_cluster.put(db, row)
+
+    def set_token(self, db: Db, token: ApiToken) -> None:
+        """Use it from now on, also in place of one from a file."""
+        text, row = token.text.reveal().encode(), self.created
+        if row is None:
+            own_access.set_sealed_token(db, self._seal.seal(text, self._successor))
+        elif (row := created_cluster.get(db)) is not None:
+            created_cluster.put(db, evolve(row, sealed_token=self._seal.seal(text, _TOKEN)))
 
     def identify_by(self, db: Db, member: RememberedMember) -> None:
         """Recognize the cluster that provd created by another member or certificate."""
@@ -141,21 +173,16 @@ class ClusterAccess:
         return self._opened
 
     def _open(self, row: CreatedCluster) -> _Created:
-        """Raises `StoreError` if the sealing key was replaced."""
-        token = None
-        if row.sealed_token is not None:
-            token = ApiToken.parse(Secret(self._seal.open(row.sealed_token, _TOKEN).decode()))
-        comment = self.own_user if self._is_own(token) else f"provd for {row.name}"
-        return _Created(
-            row,
-            evolve(
-                self._config.proxmox,
-                existing_node=ip_address(row.address) if row.address is not None else None,
-                join_fingerprint=row.fingerprint or "",
-            ),
-            ClusterCredentials(
-                password=self._credentials.password,
-                token=token,
-                key=KeyPair(self._seal.open(row.sealed_key, _KEY), comment=comment),
-            ),
+        """Without token and key if the sealing key was replaced."""
+        credentials = ClusterCredentials(password=self.from_files.password)
+        with suppress(StoreError):
+            token = self._open_token(row.sealed_token, _TOKEN) if row.sealed_token is not None else None
+            comment = self.own_user if self._is_own(token) else f"provd for {row.name}"
+            key = KeyPair(self._seal.open(row.sealed_key, _KEY), comment=comment)
+            credentials = evolve(credentials, token=token, key=key)
+        section = evolve(
+            self._config.proxmox,
+            existing_node=ip_address(row.address) if row.address is not None else None,
+            join_fingerprint=row.fingerprint or "",
         )
+        return _Created(row, section, credentials)

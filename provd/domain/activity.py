@@ -254,6 +254,8 @@ class Event(StrEnum):
     CLUSTER_CONNECTED = "cluster.connected"
     CLUSTER_NOT_CONNECTED = "cluster.not_connected"
     """It says what may have remained there."""
+    CLUSTER_TOKEN_RENEWED = "cluster.token_renewed"  # noqa: S105  # a name
+    CLUSTER_TOKEN_NOT_RENEWED = "cluster.token_not_renewed"  # noqa: S105  # a name
     CLUSTER_FORGOTTEN = "cluster.forgotten"
     CLUSTER_RENEWAL_STARTED = "cluster.renewal_started"
     CLUSTER_RENEWAL_PAUSED = "cluster.renewal_paused"
@@ -310,6 +312,21 @@ class Event(StrEnum):
     SERVER_TYPES_REFUSED = "server_types.refused"
     DATABASE_UNAVAILABLE = "database.unavailable"
     DATABASE_RESTORED = "database.restored"
+
+    # Copies of provd
+    RECOVERY_CHANGED = "recovery.changed"
+    """By an administrator."""
+    RECOVERY_COPIED = "recovery.copied"
+    RECOVERY_NOT_COPIED = "recovery.not_copied"
+    RECOVERY_OVERDUE = "recovery.overdue"
+    """All copies on other machines are too old."""
+    RECOVERY_FOUND = "recovery.found"
+    """The cluster has copies or credentials of another provd."""
+    RECOVERY_RESTORED = "recovery.restored"
+    RECOVERY_TAKEN_OVER = "recovery.taken_over"
+    """The cluster refuses the former provd."""
+    RECOVERY_LOCKED_OUT = "recovery.locked_out"
+    """The cluster refuses this provd."""
 
     # Deprecated: see provd/deprecated/events.py.
     HOST_WAKE = "host.wake"

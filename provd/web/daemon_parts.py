@@ -6,6 +6,7 @@ from attrs import field, frozen
 
 from provd.cluster.access import ClusterAccess
 from provd.cluster.connection import ClusterConnection
+from provd.cluster.credentials.own_token import OwnToken
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.status.member_machines import MemberMachines
@@ -52,6 +53,7 @@ from provd.profile.saved.reading import SavedFiles
 from provd.progress.boot_trail import BootTrail
 from provd.progress.deadlines import HostDeadlines
 from provd.progress.usual_times import UsualTimes
+from provd.recovery.recovery import Recovery
 from provd.settings.settings import Settings
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store
@@ -100,6 +102,8 @@ class Parts:
     cluster_monitor: ClusterMonitor
     node_watch: NodeWatch
     cluster_access: ClusterAccess
+    own_token: OwnToken
+    recovery: Recovery
     boot_scripts: BootScripts
     installer_requests: InstallerRequests
     live_reports: LiveReports
