@@ -27,12 +27,11 @@ from provd.cluster.ssh.member_keys import MemberKeys
 from provd.cluster.ssh.temporary_key import TemporaryKeys
 from provd.cluster.status.member_machines import MemberMachines
 from provd.cluster.status.monitor import ClusterMonitor
-from provd.config.provisioning import Config, read_credential
+from provd.config.provisioning import Config
 from provd.doctor.background import BackgroundChecks
 from provd.doctor.doctor import Doctor
 from provd.doctor.sealed_values import SealedValues
 from provd.doctor.storage import KnownImage
-from provd.domain.hosts import Host
 from provd.domain.operations import Kind
 from provd.domain.text.secrets import Secret
 from provd.health.watch import NodeWatch
@@ -57,7 +56,7 @@ from provd.notifications.notifier import Notifier, read_targets
 from provd.operations.boot_once import ToolStarter
 from provd.operations.create_cluster import ClusterCreator
 from provd.operations.decommission import DecommissionStarter
-from provd.operations.inventory import hardware_id_of, unregister
+from provd.operations.inventory import remove_from_inventory
 from provd.operations.machines.boot_scripts import BootScripts
 from provd.operations.machines.disk_reports import DiskReports
 from provd.operations.machines.guest_check import GuestCheck
@@ -109,7 +108,6 @@ from provd.store.database import open_store
 from provd.store.host_changes import Fleet
 from provd.store.images import Image
 from provd.store.reserve import free_reserve
-from provd.system.http_client import open_client
 from provd.system.keys import Seal, load_master_key
 from provd.system.loop_delay import LoopDelay
 from provd.updates.pending import PendingUpdates
@@ -155,6 +153,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         deadlines, membership_lock = HostDeadlines(config, server_types, fleet), MembershipLock(fleet)
         member_keys = MemberKeys(fleet, config.ssh.port)
         admin = ClusterAdmin(connection, member_keys, config.ssh, access)
+        own_token = OwnToken(access, connection, admin, fleet)
         member_machines = MemberMachines(store, connection, admin)
         gate = Gate(connection, AbsenceReader(admin), membership_lock)
         leave, join = (
@@ -166,7 +165,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         snapshot_files = SnapshotFiles(store, seal)
         archives = Archives(config.paths.archives, seal, config.proxmox.archive_limit)
         old_system = OldSystem(admin, connection, store, profiles, snapshot_files, archives)
-        old_machines = OldMachines(member_machines, power)
+        old_machines = OldMachines(member_machines, power, (config.proxmox.api_port, config.ssh.port))
         live_system = await trio.to_thread.run_sync(build_system)
         installer_access = InstallerAccess(
             config,
@@ -216,6 +215,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 profiles=profiles,
                 old_system=old_system,
                 old_machines=old_machines,
+                own_token=own_token,
                 gate=gate,
                 last_check=LastCheck(preflight),
                 member_checks=member_checks,
@@ -365,7 +365,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 node_watch=NodeWatch(fleet=fleet, connection=connection, admin=admin, monitor=monitor),
                 member_machines=member_machines,
                 cluster_access=access,
-                own_token=OwnToken(access, connection, admin, fleet),
+                own_token=own_token,
                 boot_scripts=BootScripts(
                     config, server_types, fleet, tool_starter, installer_access, trail.heard, disk_reports
                 ),
@@ -428,18 +428,6 @@ def mode_file_of(config: Config, image: Image, token: Secret) -> bytes:
     server = answer_server(config)
     url, fingerprint = f"{server.url}/api/boot/answer", server.fingerprint or None
     return build_mode_file(installer_of(image), url, fingerprint=fingerprint, token=token)
-
-
-async def remove_from_inventory(config: Config, environ: Mapping[str, str], host: Host) -> str:
-    section = config.infrastructure
-    if not section.base_url:
-        return "no inventory is configured"
-    token = read_credential(
-        config.credentials.infrastructure_token_file, "infrastructure-token", credentials_dir(environ)
-    )
-    async with open_client() as client:
-        await unregister(client, section.base_url, token, hardware_id_of(host))
-    return f"removed {host.hostname} from the inventory"
 
 
 def database_path(config: Config) -> Path:

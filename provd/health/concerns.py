@@ -4,6 +4,7 @@ from collections.abc import Collection, Iterator
 
 from attrs import frozen
 
+from provd.domain.checks import Check
 from provd.domain.health import Contact, Status
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
@@ -36,6 +37,8 @@ class Concern:
     host: Host | None = None
     report: NodeReport | None = None
     is_urgent: bool = False
+    check: Check | None = None
+    """If it comes from one, with its own advice."""
 
 
 CHECK_CLUSTER = Action(label="Check the cluster", href="/cluster", command="provd cluster check")

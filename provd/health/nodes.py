@@ -46,7 +46,7 @@ def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState
     found = {}
     for name, reading in readings.items():
         host = by_name.get(name)
-        if reading.contact is Contact.UNLISTED and (host is None or host.state is State.REGISTERED):
+        if reading.contact is Contact.UNLISTED and (host is None or _was_erased(db, host)):
             continue
         operation = active.get(host.id) if host is not None else None
         is_taken = host is not None and host.state not in SETTLED
@@ -60,6 +60,11 @@ def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState
         )
         found[name] = state, host
     return found
+
+
+def _was_erased(db: Db, host: Host) -> bool:
+    kinds = [one.kind for one in operations.latest(db, 1, host_id=host.id)]
+    return host.state is State.REGISTERED and kinds == [Kind.WIPE]
 
 
 def reports(db: Db) -> Mapping[str, NodeReport]:

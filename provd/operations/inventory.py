@@ -5,14 +5,24 @@ Each function makes one idempotent request. `inventory_outbox.py` stores pending
 
 import json
 import re
+from collections.abc import Mapping
 from urllib.parse import quote
 
 from attrs import frozen
 
+from provd.cluster.credentials.files import credentials_dir
+from provd.config.provisioning import Config, read_credential
 from provd.domain.errors import InventoryFailed
 from provd.domain.hosts import Host
 from provd.domain.text.secrets import Secret, without
-from provd.system.http_client import AsyncClient, HTTPError, InvalidURL, Response, describe_failure
+from provd.system.http_client import (
+    AsyncClient,
+    HTTPError,
+    InvalidURL,
+    Response,
+    describe_failure,
+    open_client,
+)
 
 RETRIED = frozenset({408, 429})
 """Client errors that a retry can solve (RFC 9110 §15.5.9, RFC 6585 §4)."""
@@ -128,3 +138,15 @@ def summary(response: Response, token: Secret | None) -> str:
         said = f"(not followed) {response.headers['Location']}"
     line = without(token, f"{response.status_code} {response.reason_phrase} {said}")[:1000]
     return " ".join("".join(c if c.isprintable() else " " for c in line).split())[:240]
+
+
+async def remove_from_inventory(config: Config, environ: Mapping[str, str], host: Host) -> str:
+    section = config.infrastructure
+    if not section.base_url:
+        return "no inventory is configured"
+    token = read_credential(
+        config.credentials.infrastructure_token_file, "infrastructure-token", credentials_dir(environ)
+    )
+    async with open_client() as client:
+        await unregister(client, section.base_url, token, hardware_id_of(host))
+    return f"removed {host.hostname} from the inventory"

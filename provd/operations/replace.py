@@ -70,7 +70,7 @@ def options_of(
     request, host = facts.request, facts.newcomer.host
     saved = facts.snapshot.facts.membership if facts.snapshot is not None else Membership()
     removed = Node(
-        name=facts.name, nodeid=saved.nodeid or 0, votes=saved.votes, online=False, links=saved.links
+        name=facts.node, nodeid=saved.nodeid or 0, votes=saved.votes, online=False, links=saved.links
     )
     machine = machine_of(facts.old) if facts.old is not None and facts.candidate is None else None
     root_key = facts.old.read(ROOT_KEY).split()[1:2] if facts.old is not None else []
@@ -92,10 +92,11 @@ def options_of(
             server_type=host.server_type,
             snapshot_id=facts.snapshot.id if facts.snapshot is not None and facts.old is not None else None,
             disks=request.disks,
-            declared_off=request.old_system_is_off,
+            declared_off=facts.declared_off,
             lower_votes=request.lower_expected_votes,
             root_key="".join(root_key),
             restores=tuple(restores),
+            revival=facts.last_node.revival if facts.last_node is not None else None,
         ),
     )
 
@@ -123,7 +124,8 @@ def _restores(facts: ReplacementFacts) -> Sequence[GuestRestore]:
     for vmid in dict.fromkeys(facts.request.restore_guests):
         if (guest := fates.get(vmid)) is None:
             raise Invalid(f"provd found no guest {vmid} of {facts.name}", "restore_guests")
-        if guest.backup is None:
+        if not facts.can_restore(guest):
             raise Invalid(f"provd does not restore guest {vmid}. {guest.message}", "restore_guests")
-        found.append(GuestRestore(vmid=vmid, backup=guest.backup.volume))
+        backup = guest.backup.volume if guest.backup is not None else ""
+        found.append(GuestRestore(vmid=vmid, backup=backup, start=facts.request.start_restored))
     return found

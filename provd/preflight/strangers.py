@@ -1,14 +1,13 @@
 """Finds a Proxmox system on a host that provd has neither installed nor seen in its cluster."""
 
 from collections.abc import Callable, Collection
-from contextlib import suppress
 from ipaddress import IPv4Address, IPv6Address
 
-import trio
 from attrs import frozen
 
 from provd.config.provisioning import Config
 from provd.domain.hosts import Host, Mac
+from provd.system.ports import listening
 
 SECONDS = 2.0
 
@@ -37,15 +36,4 @@ class Strangers:
         near = {str(one) for one in candidates if one.is_loopback or (pxe.enabled and one in pxe.lan[1])}
         if pxe.enabled:
             near.add(f"{link_local(host.mac)}%{pxe.lan[0]}")
-        found: list[str] = []
-
-        async def knock(address: str) -> None:
-            with suppress(OSError):
-                async with await trio.open_tcp_stream(address, self.config.proxmox.api_port):
-                    found.append(address)
-
-        with trio.move_on_after(SECONDS):
-            async with trio.open_nursery() as nursery:
-                for address in near - set(known):
-                    nursery.start_soon(knock, address)
-        return min(found, default="")
+        return min(await listening(near - set(known), [self.config.proxmox.api_port], SECONDS), default="")

@@ -17,11 +17,11 @@ from provd.cluster.connect.revoke import Verifier
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.credentials import commands
 from provd.cluster.credentials.api_token import ApiToken
+from provd.cluster.credentials.others import find_others, remove_others
 from provd.cluster.credentials.own_token import create_token
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import ClusterFailed, OutsideFailed, StoreError
 from provd.domain.text.secrets import Secret
-from provd.recovery.others import find_others, remove_others
 from provd.store import operations
 from provd.store.cluster.members import RememberedMember
 from provd.store.host_changes import Change, Fleet

@@ -9,6 +9,7 @@ import trio
 from attrs import frozen
 
 from provd.cluster.access import ClusterAccess
+from provd.cluster.credentials.others import Others, find_others, remove_others
 from provd.config.provisioning import SshSection
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, NeedsAnswer
@@ -18,7 +19,6 @@ from provd.recovery.contents import require_room
 from provd.recovery.copies import Copies
 from provd.recovery.copy_file import BadCopy, OtherKey, owner_of, read_summary, verify
 from provd.recovery.key import FIELD, CopyKey
-from provd.recovery.others import Others, find_others, remove_others
 from provd.store.host_changes import Change
 from provd.store.recovery import recovery
 from provd.system.keys import KeyPair

@@ -17,8 +17,7 @@ function requestOf(form) {
     disks: data.getAll("disks").join(" ").match(/[^\s,]+/g) ?? [],
     restore_guests: data.getAll("restore_guests").map(Number),
     accept_untested: data.getAll("accept_untested"),
-    old_system_is_off: data.has("old_system_is_off"),
-    lower_expected_votes: data.has("lower_expected_votes"),
+    ...Object.fromEntries(["old_system_is_off", "all_nodes_are_off", "lower_expected_votes", "start_restored"].map((name) => [name, data.has(name)])),
   };
 }
 

@@ -3,7 +3,9 @@
 import pytest
 
 from fake_root import FakeRoot
+from provd.cluster.ssh.shell import shell
 from provd.domain.errors import ProfileFailed
+from provd.operations.steps.last_node import SOURCE, WRITE
 from provd.profile.cluster_files.prepare import HA, KEYS, REPLICATION, STORAGE, ClusterFiles
 from provd.profile.cluster_files.save import (
     cluster_changes,
@@ -78,10 +80,11 @@ def test_a_rebuild_sees_only_the_files_of_its_own_node():
 def test_nothing_starts_by_itself_and_no_old_system_gets_in():
     saved = ClusterFiles(entries(SAVED))
     assert (saved.name, saved.nodes) == ("home", ["Pve1", "pve2"])
-    assert [(one.node, one.label, one.template) for one in saved.guests] == [
-        ("Pve1", "101 wiki", False),
-        ("pve2", "9000 base", True),
+    assert [(one.node, one.vmid, one.name) for one in saved.guests] == [
+        ("Pve1", 101, "wiki"),
+        ("pve2", 9000, "base"),
     ]
+    assert {name for name, one in saved.storages.items() if not one.is_shared} == {"local"}
     assert [saved.held(path) for path in (HA, REPLICATION, STORAGE)] == [
         ["ct:101", "vm:102"],
         ["101-0"],
@@ -97,3 +100,18 @@ def test_nothing_starts_by_itself_and_no_old_system_gets_in():
     assert new.read(STORAGE) == SAVED[STORAGE].replace("pool a\n", "pool a\n\tdisable 1\n")
     assert new.read(KEYS) == "ssh-ed25519 CCCC me@laptop\nssh-rsa D root@nas\n"
     assert "lock" not in new.read("nodes/Pve1/lxc/101.conf")
+
+
+@pytest.mark.parametrize(
+    "present",
+    ["etc/pve/corosync.conf", "etc/corosync/authkey", "etc/pve/nodes/pve1/lxc/7.conf", "etc/hostname"],
+)
+async def test_is_never_written_to_a_system_that_is_in_use_or_has_another_name(tmp_path, present):
+    root = FakeRoot(tmp_path)
+    root.program("pvecm")
+    for path in ("etc/pve/pve-root-ca.pem", "var/lock/a", "var/lib/pve-cluster/a", f"{SOURCE}/user.cfg"):
+        root.put(path, "")
+    root.put("etc/hostname", "pve1\n")
+    root.put(present, "other\n")
+    done = await root.run(shell(WRITE, "pve1", "ssh-ed25519 AAAA", "home"))
+    assert (done.exit_status, root.calls(), (tmp_path / "etc/pve/user.cfg").exists()) == (1, [], False)

@@ -122,7 +122,13 @@ def create(machine: Machine, cluster: Cluster, call: Call) -> int:
     print("Gathering 2048 bits for key from /dev/urandom.")
     print("Writing corosync key to /etc/corosync/authkey.")
     print("Writing corosync config to /etc/pve/corosync.conf")
-    create_cluster(machine, call.arguments[0], call.links.get("0", machine.read().ip))
+    create_cluster(
+        machine,
+        call.arguments[0],
+        call.links or {"0": machine.read().ip},
+        call.number("nodeid") or 1,
+        call.number("votes") or 1,
+    )
     print("Restart corosync and cluster filesystem", flush=True)
     with cluster.edit() as state:
         state.read_only_until = time.time() + state.timings.pmxcfs_connects

@@ -6,11 +6,13 @@ The machine's file has its running services, the cluster's file its online nodes
 import math
 import os
 import re
+import secrets
 import shutil
 import time
 from pathlib import Path
 
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.guest_files import path_of
 from deploy.lab.cluster.locked_file import exclusive, replace_file
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.membership import Refused, config_version_of, delete_node
@@ -188,9 +190,11 @@ def stop_pve_cluster(machine: Machine) -> None:
 # --- how a machine creates a cluster (`pvecm create`) ----------------------------------------------------
 
 
-def create_cluster(machine: Machine, name: str, link0: str) -> None:
+def create_cluster(machine: Machine, name: str, links: dict[str, str], nodeid: int, votes: int) -> None:
     """Its own /etc/pve becomes that of the cluster."""
     cluster, own = cluster_of(machine), machine.read()
+    if cluster.read().name is not None:
+        _forget_dead_cluster(cluster, machine)
     shutil.copyfile(cluster.directory / "authkey", machine.path("/etc/corosync/authkey"))
     if not own.joined:  # A single node that a test starts with uses that directory already.
         shutil.copytree(machine.pve, cluster.pve, symlinks=True, dirs_exist_ok=True)
@@ -201,14 +205,27 @@ def create_cluster(machine: Machine, name: str, link0: str) -> None:
     with cluster.edit() as state:
         state.name, state.config_version = name, 1
         state.nodes[own.hostname] = ClusterNode(
-            nodeid=1,
-            links={"0": link0},
+            nodeid=nodeid,
+            votes=votes,
+            links=links,
             online=True,
             seen=True,
             root=str(machine.root),
             root_password=own.root_password,
         )
         state.expected_votes = state.configured_votes
+
+
+def _forget_dead_cluster(cluster: Cluster, machine: Machine) -> None:
+    """A lab has one cluster. Of the former one, only the guests stay whose files the machine has."""
+    with cluster.edit() as state:
+        assert not any(node.online for node in state.nodes.values()), "a second cluster beside a living one"
+        state.guests = [one for one in state.guests if (machine.pve / "nodes" / path_of(one)).exists()]
+        for guest in state.guests:
+            guest.status = "stopped"
+        state.name, state.nodes, state.users, state.tokens, state.ha_resources = None, {}, {}, {}, []
+        shutil.rmtree(cluster.pve)
+        replace_file(cluster.directory / "authkey", secrets.token_bytes(256), 0o600)
 
 
 # --- how a member removes another one (`pvecm delnode`) --------------------------------------------------

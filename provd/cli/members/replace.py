@@ -53,6 +53,9 @@ def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple
     help="Install on this disk. Can be repeated. Default: the only blank one, else provd asks.",
 )
 @click.option("--old-system-is-off", is_flag=True, help="Your word that the old system is off and stays off.")
+@click.option(
+    "--all-nodes-are-off", is_flag=True, help="If no node is left: your word that all are off and stay off."
+)
 @click.option("--lower-expected-votes", is_flag=True, help="Give quorum back to the other one of two nodes.")
 @click.option(
     "--restore-guest",
@@ -62,6 +65,7 @@ def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple
     metavar="VMID",
     help="Restore this guest from its newest verified backup. Can be repeated.",
 )
+@click.option("--start-restored", is_flag=True, help="Start the restored guests.")
 @click.option("--snapshot", type=int, metavar="ID", help="The snapshot to restore. Default: the newest.")
 @click.option(
     "--restore",
@@ -91,7 +95,8 @@ def replace(
     """Replace a dead member with a new disk or another machine.
 
     It comes back with its name, address, node ID and the settings of its last snapshot. The cluster gets a
-    new corosync key, so that the old system stays out.
+    new corosync key, so that the old system stays out. If no node is left, it also gets the cluster's saved
+    configuration.
     """
     path = f"/api/hosts/{client.host(host)['id']}/replace"
     body: Json = {name: value for name, value in options.items() if value} | {"cluster_password": password}
@@ -111,9 +116,8 @@ def replace(
         click.echo(report["message"], err=True)
         return
     erased = ", ".join(body.get("disks", ())) or "a blank disk, or one that you select later"
-    confirm(
-        f"This locks the old {report['hostname']} out of its cluster, and erases {erased}. Continue?", yes
-    )
+    effect = "makes {} the only node of" if report.get("last_node") else "locks the old {} out of"
+    confirm(f"This {effect.format(report['hostname'])} its cluster, and erases {erased}. Continue?", yes)
     if report["cards"]:
         body["cards"] = {card["name"]: card["mac"] for card in report["cards"] if card["mac"]}
     body["snapshot"] = report["snapshot"]
@@ -126,12 +130,15 @@ def _ask(report: Json, body: Json) -> Json:
     messages = {check["name"]: check["message"] for check in report["checks"]}
     questions = (
         ("needs_word", "old_system_is_off", "old system", "Is the old system off, and does it stay off?"),
+        ("last_node", "all_nodes_are_off", "last node", "Are all old nodes off, and do they stay off?"),
         ("needs_lower_votes", "lower_expected_votes", "quorum", "Lower the expected votes?"),
     )
     return {
         field: True
         for need, field, check, question in questions
-        if report[need] and not body.get(field) and click.confirm(f"{messages[check]}\n{question}", err=True)
+        if report.get(need)
+        and not body.get(field)
+        and click.confirm(f"{messages[check]}\n{question}", err=True)
     }
 
 
@@ -140,7 +147,7 @@ def _print_plan(report: Json, *, err: bool) -> None:
     fates = [
         f"{one['vmid']} {one['name']}".rstrip()
         + f": {one['message']}"
-        + (f" --restore-guest {one['vmid']} restores it." if one["backup"] else "")
+        + (f" --restore-guest {one['vmid']} restores it." if one.get("restorable", one["backup"]) else "")
         for one in report["guests"]
     ]
     disks = list(report["new_disks"].values())

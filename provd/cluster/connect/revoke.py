@@ -48,12 +48,16 @@ class Verifier:
             return False
 
     async def accepts_token(self, member: RememberedMember, token: ApiToken) -> bool:
-        async with open_client(fingerprint=member.fingerprint) as client:
-            try:
-                await Member.at(member.address, self.api_port, client).use_token(token)
-            except LoginRefused:
-                return False
-        return True
+        return await accepts_token(member, self.api_port, token)
+
+
+async def accepts_token(member: RememberedMember, port: int, token: ApiToken) -> bool:
+    async with open_client(fingerprint=member.fingerprint) as client:
+        try:
+            await Member.at(member.address, port, client).use_token(token)
+        except LoginRefused:
+            return False
+    return True
 
 
 async def revoke(verifier: Verifier, member: RememberedMember, key: KeyPair, token: ApiToken) -> None:

@@ -16,7 +16,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.checks import Check, CheckView, Result, checks_view, healthy
 from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.errors import ClusterFailed, SshFailed
-from provd.store.cluster import departures
+from provd.store.cluster import departures, guest_tasks
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import now, timestamp
 from provd.store.host_changes import Fleet
@@ -138,6 +138,11 @@ class ClusterMonitor:
         """Run `examine` and report changes in the activity log."""
         snapshot = await self.examine(check_ssh=check_ssh)
         await self._report(snapshot)
+        survey = snapshot.survey
+        if survey is not None and survey.cluster is not None and survey.cluster.quorate:
+            guests, at = survey.guests, survey.at
+            if guests is not None and self._fleet.store.read(guest_tasks.counts):
+                await self._fleet.change(lambda change: guest_tasks.drop_settled(change.db, guests, at))
         return snapshot
 
     async def examine(self, *, check_ssh: bool = False) -> ClusterSnapshot:

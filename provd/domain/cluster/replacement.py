@@ -4,6 +4,7 @@ from collections.abc import Collection, Mapping, Sequence
 
 from attrs import frozen
 
+from provd.domain.cluster.revival import Revival
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
 from provd.domain.machines.hardware import Link
@@ -41,6 +42,7 @@ class Replacement:
     root_key: str = ""
     """The public SSH key of root on the old system, without type and comment."""
     restores: tuple[GuestRestore, ...] = ()
+    revival: Revival | None = None
 
 
 @frozen(kw_only=True)

@@ -4,6 +4,7 @@ from datetime import datetime, timedelta
 
 from attrs import field, frozen
 
+from provd.domain.cluster.revival import Revival
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Operation
@@ -45,6 +46,7 @@ class NodeFacts:
     guests: tuple[int, ...] = ()
     cards: dict[str, str] | None = None
     """On other hardware: the MAC address of the card that takes each old name."""
+    revival: Revival | None = None
 
 
 @frozen(kw_only=True)

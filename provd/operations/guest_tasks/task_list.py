@@ -12,6 +12,7 @@ from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import Host, HostId
 from provd.preflight.replacement.collect import dead_node
 from provd.preflight.replacement.guests import read_fates
+from provd.preflight.replacement.places import DeadNode, node_name
 from provd.preflight.replacement.witnesses import ClusterView, run_on
 from provd.profile.old_system import OldSystem
 from provd.store import hosts, operations
@@ -60,12 +61,13 @@ class TaskList:
         is_offline = member is None or not member.online
         fates: Sequence[GuestFate] = ()
         if is_offline or read(lambda db: guest_tasks.of(db, host_id)):
+            dead = await dead_node(self.old_system, host, member) if is_offline else DeadNode()
             fates = await read_fates(
                 partial(run_on, self.old_system.admin),
                 view,
-                member.name if member is not None else host.hostname,
+                member.name if member is not None else node_name(host, dead.settings),
                 read(lambda db: known_guests(db, host_id)),
-                dead=await dead_node(self.old_system, host, member) if is_offline else None,
+                dead=dead,
             )
 
         def write(change: Change) -> None:

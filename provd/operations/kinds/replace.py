@@ -7,9 +7,9 @@ from provd.domain.hosts import Host
 from provd.domain.operations import Departure, Operation, OperationOptions
 from provd.operations.kinds.definition import Phase
 from provd.operations.kinds.rebuild import REBUILD, prepare_installation
-from provd.operations.steps import autostart, backups, dead_member, leave
+from provd.operations.steps import autostart, backups, dead_member, last_node, leave
 from provd.operations.steps.context import Services
-from provd.operations.steps.step import Step
+from provd.operations.steps.step import Situation, Step
 from provd.store.cluster import departures, replacements, safeguards, snapshots
 from provd.store.host_changes import Change
 
@@ -38,7 +38,8 @@ def _start(
     pinned = snapshots.pinned(db, host.id)
     assert pinned is not None
     entry = Membership(nodeid=member.nodeid or None, votes=member.votes, links=dict(member.links))
-    snapshots.set_facts(db, own, evolve(pinned.facts, membership=entry, restore=options.restore))
+    facts = evolve(pinned.facts, membership=entry, restore=options.restore, revival=replacement.revival)
+    snapshots.set_facts(db, own, facts)
 
 
 def _instead_of(step: Step) -> tuple[Step, ...]:
@@ -47,8 +48,15 @@ def _instead_of(step: Step) -> tuple[Step, ...]:
     return () if step in (leave.LEAVE_OFFLINE, autostart.START_GUESTS) else (step,)
 
 
+def _unless_last_node(step: Step) -> Step:
+    def when(it: Situation) -> bool:
+        return step.when(it) and (it.options.replacement is None or it.options.replacement.revival is None)
+
+    return evolve(step, when=when) if step.name in last_node.OF_THE_OLD_CLUSTER else step
+
+
 _, *_INSTALL, _JOIN, _READY = (
-    evolve(phase, steps=[new for step in phase.steps for new in _instead_of(step)])
+    evolve(phase, steps=[_unless_last_node(new) for step in phase.steps for new in _instead_of(step)])
     for phase in REBUILD.phases
 )
 
@@ -57,7 +65,7 @@ REPLACE = evolve(
     phases=[
         Phase("turn", "Check the old system", [dead_member.CONFIRM_DEAD]),
         *_INSTALL,
-        evolve(_JOIN, steps=[*_JOIN.steps, dead_member.SHARE_KEY, backups.RESTORE_GUESTS]),
+        evolve(_JOIN, steps=[*_JOIN.steps, _unless_last_node(dead_member.SHARE_KEY), backups.RESTORE_GUESTS]),
         _READY,
     ],
     on_start=_start,

@@ -10,6 +10,7 @@ from provd.absence.gate import Gate
 from provd.cluster.access import ClusterAccess
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.create.create import ClusterCreation
+from provd.cluster.credentials.own_token import OwnToken
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.cluster.join.join import ClusterJoin
 from provd.cluster.leave.leave import ClusterLeave
@@ -19,6 +20,7 @@ from provd.cluster.ssh.host import RECONNECT_SECONDS, HostSsh, report_lost
 from provd.cluster.ssh.kept_login import KeptLogin
 from provd.cluster.ssh.temporary_key import TemporaryKeys
 from provd.config.provisioning import Config
+from provd.domain.cluster.revival import Revival
 from provd.domain.errors import ClusterFailed, HostKeyMismatch, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
@@ -34,7 +36,7 @@ from provd.profile.old_system import OldSystem
 from provd.profile.restore.plan import Plan
 from provd.progress.deadlines import HostDeadlines
 from provd.store import leftovers, operations, steps
-from provd.store.cluster import updates
+from provd.store.cluster import snapshots, updates
 from provd.store.host_changes import Fleet
 from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed
@@ -64,6 +66,7 @@ class Services:
     profiles: HostProfiles
     old_system: OldSystem
     old_machines: OldMachines
+    own_token: OwnToken
     gate: Gate
     last_check: LastCheck
     member_checks: MemberChecks
@@ -134,6 +137,17 @@ class Context(OperationContext):
         if old is None:
             return None
         return old_system.plan(self.host, old, snapshot.facts.restore, self.safeguards.archive_room)
+
+    @property
+    def revival(self) -> Revival | None:
+        """Not None: the host comes back as the last node of its cluster."""
+        pinned = self.fleet.store.read(lambda db: snapshots.pinned(db, self.host_id))
+        return pinned.facts.revival if pinned is not None else None
+
+    @property
+    def is_first_node(self) -> bool:
+        """Whether it has no cluster to join, because it makes one."""
+        return self.services.access.creates(self.host) or self.revival is not None
 
     @property
     def update_progress(self) -> updates.Progress:

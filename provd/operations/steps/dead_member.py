@@ -18,6 +18,7 @@ from provd.domain.operations import Stage
 from provd.operations.steps.boot import offer_installer
 from provd.operations.steps.ceph import START_CEPH
 from provd.operations.steps.context import Context
+from provd.operations.steps.last_node import require_others_off
 from provd.operations.steps.step import Step, Undo
 from provd.preflight.replacement.checks import has_quorum, is_dead
 from provd.preflight.replacement.collect import find_candidate
@@ -48,12 +49,18 @@ async def _confirm_dead(context: Context) -> None:
 async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
     """Raises `CannotInstall` if the old system may run: the operation may have waited since its checks."""
     replacement, node = replacement_of(context), context.node
-    life = await context.services.old_machines.look(context.host)
-    cluster = await context.services.admin.cluster(context.password, avoid=node)
+    life, cluster = await context.services.old_machines.look(context.host), None
+    if replacement.revival is None:
+        cluster = await context.services.admin.cluster(context.password, avoid=node)
+    else:
+        await require_others_off(context, replacement.revival)
     is_off, is_other = replacement.declared_off, replacement.machine is not None
-    dead = is_dead(node, cluster.node(node), life, declared_off=is_off, other_machine=is_other)
+    entry = cluster.node(node) if cluster is not None else None
+    dead = is_dead(node, entry, life, declared_off=is_off, other_machine=is_other)
     if dead.final:
         raise CannotInstall(f"{dead.message} Nothing was changed.", advice=[dead.advice])
+    if cluster is None:
+        return None
     quorum = has_quorum(node, cluster, may_lower=replacement.lower_votes)
     return f"{quorum.message} {quorum.advice}" if quorum.blocks else None
 
@@ -61,7 +68,7 @@ async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
 def _take_over(context: Context, replacement: Replacement, change: Change) -> None:
     db = change.db
     replacements.set_former(db, context.operation.id, _as_it_is(context, db))
-    departures.set_stage(db, context.operation.id, Stage.RELEASED)
+    departures.set_stage(db, context.operation.id, Stage.LEFT if replacement.revival else Stage.RELEASED)
     hosts.set_server_type(db, context.host_id, replacement.server_type)
     if replacement.machine is not None:
         _change_machine(context, change, replacement.machine)
@@ -69,10 +76,11 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
         hosts.set_options(
             db, context.host_id, evolve(hosts.get(db, context.host_id).options, disks=replacement.disks)
         )
-    leftovers.put(db, context.host_id, RENEW_KEY.name, "Its old system still has the corosync key.")
-    leftovers.put(
-        db, context.host_id, REVOKE_KEYS.name, "The SSH key of its old system still opens all members."
-    )
+    if replacement.revival is None:
+        leftovers.put(db, context.host_id, RENEW_KEY.name, "Its old system still has the corosync key.")
+        leftovers.put(
+            db, context.host_id, REVOKE_KEYS.name, "The SSH key of its old system still opens all members."
+        )
     if safeguards.of(db, context.operation.id).ceph:
         leftovers.put(db, context.host_id, START_CEPH.name, "Its Ceph services are not running.")
         leftovers.put(

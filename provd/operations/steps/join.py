@@ -21,6 +21,7 @@ from provd.domain.text.wording import duration
 from provd.operations.steps.autostart import owe_start
 from provd.operations.steps.context import Context
 from provd.operations.steps.guests import END_MAINTENANCE
+from provd.operations.steps.last_node import LastNode
 from provd.operations.steps.qdevice import plan_connection
 from provd.operations.steps.step import Step, Undo
 from provd.store import activity
@@ -34,6 +35,8 @@ machine before."""
 
 HOST_SECONDS = 10.0
 """Time limit for undoing something on the host. To undo a join takes 3 s."""
+
+_MAY_HAVE_CLUSTER = "{host} may already have the cluster's configuration, and keeps it"
 
 
 async def _confirm(context: Context) -> str:
@@ -59,10 +62,12 @@ async def _confirm(context: Context) -> str:
     )
 
 
-def _joiner(context: Context) -> ClusterCreation | ClusterJoin:
+def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNode:
     services = context.services
     if not services.access.joins(context.host):
         raise JoinFailed(f"{context.operation.hostname} is no longer configured to join a cluster")
+    if (revival := context.revival) is not None:
+        return LastNode(revival)
     return services.create if services.access.creates(context.host) else services.join
 
 
@@ -84,7 +89,7 @@ async def _finish(context: Context) -> None:
     services = context.services
     if not context.has_done(JOIN.name):  # It has joined in an earlier attempt.
         await _verify_again(await context.with_password())
-    if services.access.creates(context.host):
+    if context.is_first_node:
         return
     with join_deadline(context), suppress(AuthRefused):  # See `ClusterJoin.run`.
         await context.run(commands.finish_command(context.node))
@@ -105,7 +110,7 @@ async def _links(context: Context) -> Sequence[IPAddress]:
 
 async def _verify_again(context: Context) -> None:
     services, name = context.services, context.operation.hostname
-    avoid = "" if services.access.creates(context.host) else name
+    avoid = "" if context.is_first_node else name
     cluster = await services.admin.cluster(context.password, avoid=avoid)
     if problem := membership_problem(cluster, name, context.ssh.address):
         raise JoinFailed(f"{name} had joined, but now {problem}", advice=["If it was removed, rebuild it."])
@@ -132,7 +137,9 @@ async def _undo(context: Context) -> str:
             f"the join could not be undone on {hostname}, which may still have the cluster's key in "
             f"/etc/corosync/authkey: {problem}"
         )
-    if not context.services.access.creates(context.host):
+    if context.revival is not None:
+        left.append(_MAY_HAVE_CLUSTER.format(host=hostname))
+    elif not context.is_first_node:
         left.append(await context.services.join.remove_entry(context))
     return ". ".join(filter(None, left))
 
@@ -152,6 +159,8 @@ def _on_cancel(context: Context) -> Iterator[str]:
     host = context.operation.hostname
     if context.has_done(JOIN.name):
         yield f"{host} stays a member of the cluster."
+    elif context.revival is not None:
+        yield f"{_MAY_HAVE_CLUSTER.format(host=host)}."
     elif context.membership.keep_entry:
         yield f"The cluster keeps the entry of {context.node} as an offline member."
     else:

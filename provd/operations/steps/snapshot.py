@@ -41,7 +41,7 @@ def begin_snapshot(change: Change, host: Host, operation: Operation, options: Op
 def choose_restore(change: Change, host: Host, restore: Restore) -> None:
     """The choice stays with the snapshot, so that a retry or a repair knows it."""
     if (pinned := snapshots.pinned(change.db, host.id)) is not None:
-        snapshots.set_facts(change.db, pinned.id, evolve(pinned.facts, restore=restore))
+        snapshots.set_facts(change.db, pinned.id, evolve(pinned.facts, restore=restore, revival=None))
 
 
 async def _take(context: Context) -> str:

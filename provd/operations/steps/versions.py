@@ -18,6 +18,7 @@ from provd.domain.text.wording import duration
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step
 from provd.operations.steps.update import packages
+from provd.profile.restore.apt.packages import installed
 from provd.profile.restore.kernel import drivers
 from provd.profile.scripts import HELPERS
 from provd.store.database import now
@@ -117,6 +118,10 @@ async def _read_cluster(context: Context) -> Cluster:
 
 async def _read_wanted(context: Context) -> tuple[Versions, list[str]]:
     """Also returns the members that did not answer: one that has just joined is unreachable for a minute."""
+    if context.revival is not None:
+        plan = await context.restore_plan()
+        saved = installed(plan.old) if plan is not None else {}
+        return newest([{name: one.version for name, one in saved.items() if one.version}]), []
     found, unread = [], {}
     for node in (await _read_cluster(context)).without_node(context.node).nodes:
         if not node.online:

@@ -20,6 +20,7 @@ from provd.preflight.checks import installation
 from provd.preflight.checks.ceph import packages
 from provd.preflight.facts import listed
 from provd.preflight.preflight import PreflightReport, run_checks
+from provd.preflight.replacement import last_node
 from provd.preflight.replacement.facts import ReplacementFacts
 from provd.preflight.replacement.old_machine import SignsOfLife, votes_to_lower
 from provd.preflight.replacement.places import missing_disks
@@ -31,8 +32,10 @@ _RUNNING_MEMBER = frozenset({"disks", "settings"})
 """These checks of a rebuild need a member that runs."""
 
 
-def old_system(facts: ReplacementFacts) -> Check:
-    is_off, is_other = facts.request.old_system_is_off, facts.candidate is not None
+def old_system(facts: ReplacementFacts) -> Check | None:
+    if facts.last_node is not None and not facts.declared_off and not facts.life.answers:
+        return None  # The check `last node` asks for the word.
+    is_off, is_other = facts.declared_off, facts.candidate is not None
     return is_dead(facts.name, facts.member, facts.life, declared_off=is_off, other_machine=is_other)
 
 
@@ -64,14 +67,27 @@ def is_dead(
 def access(facts: ReplacementFacts) -> Check | None:
     if facts.survey is None:
         return impossible("member", f"{facts.name} is not in a cluster.", advice="Rebuild it instead.")
-    if facts.cluster is None:
-        return impossible("member", "provd cannot replace a member while the cluster does not respond.")
+    if facts.cluster is None and facts.last_node is None:
+        message = "The cluster does not respond, and provd has no saved configuration of it with this node."
+        return impossible("member", message, advice="Start a member, and run `provd cluster check`.")
     if facts.member is None and facts.snapshot is None:
         return impossible("member", f"{facts.name} has never been a member.", advice="Rebuild it instead.")
     if not facts.newcomer.credentials.ssh_key:
         message = "provd needs its own SSH key to give the cluster a new corosync key."
         return impossible("member", message, advice="Set credentials.cluster_ssh_key_file.")
     return None
+
+
+def others(facts: ReplacementFacts) -> Check | None:
+    if (last := facts.last_node) is None:
+        return None
+    is_alone = len(last.files.nodes) == 1 and not last.revival.others
+    has_word = facts.declared_off if is_alone else facts.request.all_nodes_are_off
+    return last_node.others_are_off(last, facts.name, has_word=has_word)
+
+
+def configuration(facts: ReplacementFacts) -> Check | None:
+    return last_node.configuration(facts.last_node, facts.newcomer.at) if facts.last_node else None
 
 
 def quorum(facts: ReplacementFacts) -> Check | None:
@@ -248,7 +264,7 @@ def data_disks(facts: ReplacementFacts) -> Check | None:
 
 
 def guests(facts: ReplacementFacts) -> Check | None:
-    if facts.cluster is None or (facts.member is not None and facts.member.online):
+    if (facts.cluster is None and facts.last_node is None) or (facts.member and facts.member.online):
         return None
     if isinstance(facts.guests, str):
         message = f"provd could not read the guests of {facts.name}."
@@ -309,6 +325,8 @@ def ceph_packages(facts: ReplacementFacts) -> Check | None:
 CHECKS = (
     access,
     old_system,
+    others,
+    configuration,
     quorum,
     new_key,
     snapshot,

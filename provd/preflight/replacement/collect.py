@@ -23,6 +23,7 @@ from provd.preflight.collect import Preflight
 from provd.preflight.facts import Facts, Restoration
 from provd.preflight.replacement.facts import Candidate, ReplacementFacts, ReplaceRequest
 from provd.preflight.replacement.guests import read_fates
+from provd.preflight.replacement.last_node import read_last_node, saved_fates
 from provd.preflight.replacement.old_machine import OldMachines
 from provd.preflight.replacement.places import DeadNode
 from provd.preflight.replacement.witnesses import ClusterView, run_on
@@ -86,16 +87,33 @@ class ReplacementReader:
             cards=cards,
             guests="the cluster does not respond",
         )
+        if isinstance(facts.survey, str) and old is not None:
+            return await self._as_last_node(found)
         if not isinstance(facts.survey, Survey) or (found.member is not None and found.member.online):
             return found
-        node = found.member.name if found.member is not None else host.hostname
         former = snapshot.facts.guests if snapshot is not None else ()
         dead = DeadNode(old, found.new_disks, _addresses(host, found.member, old))
         run, view = partial(run_on, self.old_system.admin), ClusterView.of(facts.survey)
         try:
-            return evolve(found, guests=await read_fates(run, view, node, former, dead=dead))
+            return evolve(found, guests=await read_fates(run, view, found.node, former, dead=dead))
         except ClusterFailed as exc:
             return evolve(found, guests=str(exc))
+
+    async def _as_last_node(self, facts: ReplacementFacts) -> ReplacementFacts:
+        """The checks of a rebuild then see the first host of a new cluster."""
+        request, newcomer = facts.request, facts.newcomer
+        newest = self.old_system.store.read(lambda db: _snapshots(db, facts.host, None))[0]
+        chosen = request.snapshot if request.snapshot != newest.id else None
+        last = await read_last_node(self.old_system, self.old_machines, facts.host, chosen)
+        if last is None:
+            return facts
+        lookup = evolve(newcomer.lookup, survey=None)
+        return evolve(
+            facts,
+            last_node=last,
+            newcomer=evolve(newcomer, survey=None, new_cluster=last.files.name, lookup=lookup),
+            guests=saved_fates(last.files, facts.node, DeadNode(facts.old, facts.new_disks), newcomer.at),
+        )
 
     def _new_host(self, host: Host, request: ReplaceRequest, old: Settings | None) -> Host:
         """The address is always set, because another card would get another one from DHCP."""

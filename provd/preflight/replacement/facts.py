@@ -7,7 +7,7 @@ from typing import Annotated
 from attrs import evolve, frozen
 
 from provd.domain.cluster.cluster import Cluster, Node, Survey
-from provd.domain.cluster.fates import GuestFate
+from provd.domain.cluster.fates import Fate, GuestFate
 from provd.domain.cluster.snapshot import CephServices, Snapshot
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.contents import RUNNING_SYSTEM
@@ -20,8 +20,9 @@ from provd.domain.machines.hardware import Disk, Link
 from provd.domain.machines.identity import Identity, parse_label
 from provd.domain.text.secrets import Secret
 from provd.preflight.facts import Facts
+from provd.preflight.replacement.last_node import LastNode
 from provd.preflight.replacement.old_machine import SignsOfLife
-from provd.preflight.replacement.places import whole_disk
+from provd.preflight.replacement.places import node_name, whole_disk
 from provd.profile.restore.changes import machine_of
 from provd.profile.restore.settings import Settings
 
@@ -42,10 +43,14 @@ class ReplaceRequest:
     """The serial numbers of the disks to install on. Without them, provd erases only blank disks, or asks."""
     old_system_is_off: bool = False
     """Your word that the old system is off and stays off. Needed unless a power driver reports it."""
+    all_nodes_are_off: bool = False
+    """Your word that all old nodes are off and stay off. Needed if no node of the cluster answers."""
     lower_expected_votes: bool = False
     """Let provd give quorum back to the rest of the cluster, as in a cluster of two."""
     restore_guests: tuple[int, ...] = ()
     """Restore these guests from the backups that a dry run shows. Only guests without any disk left."""
+    start_restored: bool = False
+    """Start those guests, unless their backups lack a volume."""
     snapshot: int | None = None
     """The ID of the snapshot to restore. Default: the newest."""
     restore: Restore | None = None
@@ -90,10 +95,21 @@ class ReplacementFacts:
     """Those of the request, else the proposal."""
     guests: Sequence[GuestFate] | str
     """Or why they are unknown."""
+    last_node: LastNode | None = None
+    """The cluster does not respond, and provd has its configuration."""
 
     @property
     def name(self) -> str:
         return self.host.hostname
+
+    @property
+    def node(self) -> str:
+        """As the cluster spells it. Its guests are in the directory with this name."""
+        return self.member.name if self.member is not None else node_name(self.host, self.old)
+
+    @property
+    def declared_off(self) -> bool:
+        return self.request.old_system_is_off or self.request.all_nodes_are_off
 
     @property
     def cluster(self) -> Cluster | None:
@@ -106,7 +122,14 @@ class ReplacementFacts:
 
     @property
     def ceph(self) -> CephServices:
-        return self.old.ceph | self.snapshot.facts.ceph if self.old and self.snapshot else CephServices()
+        """What comes back. Without another node, Ceph has no monitor to join."""
+        if self.old is None or self.snapshot is None or self.last_node is not None:
+            return CephServices()
+        return self.old.ceph | self.snapshot.facts.ceph
+
+    def can_restore(self, found: GuestFate) -> bool:
+        """The last node looks for backups only when it is back."""
+        return found.backup is not None or (self.last_node is not None and found.fate is Fate.UNKNOWN)
 
     @property
     def old_disks(self) -> Sequence[Disk]:

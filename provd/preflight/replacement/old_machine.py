@@ -1,17 +1,20 @@
 """Asks whether the old system of an offline member is really off. Offline is not dead."""
 
+from collections.abc import Mapping
 from contextlib import suppress
 
 import trio
 from attrs import frozen
 
-from provd.cluster.status.member_machines import MemberMachines
+from provd.cluster.status.member_machines import PROBE_SECONDS, MemberMachines
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.recognition import MemberMachine
 from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
 from provd.domain.machines.power import PowerFailed, PowerState
 from provd.netboot.power.control import PowerControl
 from provd.preflight.collect import POWER_SECONDS
+from provd.system.ports import listening
 
 
 @frozen(kw_only=True)
@@ -27,17 +30,32 @@ class SignsOfLife:
 class OldMachines:
     members: MemberMachines
     power: PowerControl
+    ports: tuple[int, ...]
+    """Of the API and of SSH."""
 
     async def look(self, host: Host) -> SignsOfLife:
         answers = await self.members.is_running(MemberMachine(name=host.hostname))
+        is_known = any(one.name.lower() == host.hostname for one in self.members.connection.remembered())
+        if not is_known and host.state is State.READY and host.ip is not None:
+            answers = bool(await self.running({host.hostname: str(host.ip)}))  # The cluster has removed it.
+        power, driver = await self.power_of(host)
+        return SignsOfLife(answers=answers, power=power, driver=driver)
+
+    async def power_of(self, host: Host) -> tuple[PowerState, str]:
+        """With the name of the driver that says so."""
         for driver in self.power.drivers(host):
             with trio.move_on_after(POWER_SECONDS), suppress(PowerFailed):
                 if (
                     driver.reports_state
                     and (state := await self.power.state(host, driver)) != PowerState.UNKNOWN
                 ):
-                    return SignsOfLife(answers=answers, power=state, driver=driver.name)
-        return SignsOfLife(answers=answers)
+                    return state, driver.name
+        return PowerState.UNKNOWN, ""
+
+    async def running(self, addresses: Mapping[str, str]) -> list[str]:
+        """The names of those at whose address the API or SSH answers, whoever it is."""
+        found = await listening(addresses.values(), self.ports, PROBE_SECONDS)
+        return sorted(name for name, address in addresses.items() if address in found)
 
 
 def votes_to_lower(cluster: Cluster, node: str) -> int:

@@ -10,6 +10,7 @@ from provd.domain.cluster.fates import Place
 from provd.domain.disks.contents import RUNNING_SYSTEM, content
 from provd.domain.disks.names import BY_ID
 from provd.domain.disks.recognition import find_again, is_called, stable_name
+from provd.domain.hosts import Host
 from provd.domain.machines.hardware import Disk
 from provd.profile.restore.changes import machine_of
 from provd.profile.restore.mounts import Devices, KeptDirectories
@@ -74,6 +75,12 @@ class DeadNode:
             return Place.SYSTEM_DISK
         missing = missing_disks(disks, machine.identity.disks, self.new_disks)
         return Place.MISSING_DISK if missing == disks else Place.DATA_DISK
+
+
+def node_name(host: Host, old: Settings | None) -> str:
+    """For a node that the cluster no longer lists. Hosts have names in lower case, but nodes need not."""
+    saved = old.read("etc/hostname").strip().partition(".")[0] if old is not None else ""
+    return saved if saved.lower() == host.hostname else host.hostname
 
 
 def whole_disk(path: str) -> str:

@@ -2,12 +2,11 @@
 
 import re
 from collections.abc import Callable, Collection, Iterator, Mapping
-from functools import cached_property
 
 from attrs import field, frozen
 
-from provd.cluster.status.guest_config import GuestConfig
-from provd.domain.cluster.cluster import Guest
+from provd.cluster.replace.remains import StorageDefinition, StoredGuest
+from provd.cluster.status.guest_config import GuestConfig, is_true
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.restore.archive import Entry, Files
 
@@ -17,6 +16,7 @@ _GUEST = re.compile(r"nodes/([^/]+)/(qemu-server|lxc)/([0-9]{1,9})\.conf")
 _OF_OLD_SYSTEMS = re.compile(r"corosync\.conf.*|priv/known_hosts|nodes/[^/]+/(pve-ssl\..*|ssh_known_hosts)")
 """The old disks have these keys. The node gets new ones, and a corosync.conf with only itself."""
 _PASSING_LOCK = re.compile(r"(?m)^lock: *(backup|migrate)\n")
+_LOCAL_TYPES = ("dir", "btrfs", "lvm", "lvmthin", "zfspool")
 _SECTION = re.compile(r"(?m)^(\w+): *(\S+).*\n?((?:[ \t]+\S.*\n?)*)")
 
 
@@ -29,7 +29,7 @@ class Section:
     options: Mapping[str, str]
 
 
-@frozen(slots=False)
+@frozen
 class ClusterFiles:
     """All names and contents are untrusted."""
 
@@ -50,22 +50,35 @@ class ClusterFiles:
     def has_qdevice(self) -> bool:
         return re.search(r"(?m)^\s*device\s*\{", self.read("corosync.conf")) is not None
 
-    @cached_property
-    def guests(self) -> list[Guest]:
-        found = []
-        for path, entry in self.files.items():
-            if parts := _GUEST.fullmatch(path):
-                settings = GuestConfig.parse(entry.text.replace("\n", "\t")).settings
-                guest = Guest(
-                    vmid=int(parts[3]),
-                    kind="lxc" if parts[2] == "lxc" else "qemu",
-                    node=parts[1],
-                    name=one_line(settings.get("name") or settings.get("hostname", "")),
-                    status="unknown",
-                    template=settings.get("template") == "1",
-                )
-                found.append(guest)
+    @property
+    def guests(self) -> list[StoredGuest]:
+        found = [
+            StoredGuest(
+                vmid=int(parts[3]),
+                kind="lxc" if parts[2] == "lxc" else "qemu",
+                node=parts[1],
+                config=GuestConfig.parse(re.sub(r"(?m)^#.*\n", "", entry.text).replace("\n", "\t")),
+                checksum="",
+            )
+            for path, entry in self.files.items()
+            if (parts := _GUEST.fullmatch(path))
+        ]
         return sorted(found, key=lambda one: one.vmid)
+
+    @property
+    def storages(self) -> Mapping[str, StorageDefinition]:
+        """Proxmox VE has `local` also without an entry."""
+        found = {"local": StorageDefinition(storage="local", type="dir", path="/var/lib/vz")}
+        for _, one in _sections(self.read(STORAGE)):
+            found[one.id] = StorageDefinition(
+                storage=one.id,
+                type=one.type,
+                shared=one.type not in _LOCAL_TYPES or is_true(one.options.get("shared")),
+                vgname=one.options.get("vgname", ""),
+                pool=one.options.get("pool", ""),
+                path=one.options.get("path", ""),
+            )
+        return found
 
     def held(self, path: str) -> list[str]:
         """The IDs of the sections in `HA`, `REPLICATION` or `STORAGE` that `for_last_node` switches off."""

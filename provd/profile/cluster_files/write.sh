@@ -1,14 +1,15 @@
 # shellcheck shell=sh
 # Makes a new system the only node of a cluster that has a saved /etc/pve. It can run again at any point.
-# Arguments: provd's public SSH key, then those of `pvecm create`. The files are in $source.
-r="${PROVD_ROOT:-}" key="$1"
-shift
+# Arguments: the node's name, provd's public SSH key, then those of `pvecm create`. The files are in $source.
+r="${PROVD_ROOT:-}" node="$1" key="$2"
+shift 2
 pve="$r/etc/pve" source="$r/run/provd-cluster-files" mark="$r/var/lib/pve-cluster/provd-restores"
 fail() { echo "$1" >&2; exit 1; }
 exec 9>"$r/var/lock/provd-cluster-files"
 flock 9
 
 [ -e "$pve/pve-root-ca.pem" ] || fail "/etc/pve is not mounted"
+[ "$(cut -d . -f 1 "$r/etc/hostname")" = "$node" ] || fail "its host name is not $node, so it would have no guests"
 if [ ! -e "$mark" ]; then
     [ ! -e "$pve/corosync.conf" ] && [ ! -e "$r/etc/corosync/authkey" ] || fail "it is in a cluster already"
     for guest in "$pve"/nodes/*/qemu-server/*.conf "$pve"/nodes/*/lxc/*.conf; do
@@ -25,7 +26,8 @@ if [ ! -e "$pve/corosync.conf" ]; then
         mkdir -p "$pve/${file%/*}" && cat "$file" >"$pve/$file" && cmp "$file" "$pve/$file" >&2 || exit
     done' write "$pve" {} + || fail "/etc/pve did not take all files"
     cd / || exit
-    pvecm create "$@" >&2 9>&- || exit
+    # Its output is collected, so that a lost connection cannot end it halfway.
+    said="$(pvecm create "$@" 2>&1 9>&-)" || fail "$said"
 fi
 rm -rf "$source"
 

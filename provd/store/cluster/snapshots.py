@@ -119,6 +119,10 @@ def unpin(db: Db, host_id: HostId) -> None:
     db.execute("UPDATE snapshots SET pinned = 0 WHERE host_id = ? AND pinned", (host_id,))
 
 
+def find(db: Db, snapshot_id: int) -> Snapshot | None:
+    return _newest(db, "snapshots.id = ?", snapshot_id)
+
+
 def pinned(db: Db, host_id: HostId) -> Snapshot | None:
     return _newest(db, "host_id = ? AND pinned", host_id)
 

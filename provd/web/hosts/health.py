@@ -7,9 +7,11 @@ from quart import Blueprint
 
 from provd.domain.checks import Check, warning
 from provd.domain.hosts import Host, HostId
+from provd.domain.text.wording import counted
 from provd.health import concerns, nodes
 from provd.health.concerns import Action, Concern, on_page
 from provd.store import hosts, operations
+from provd.store.cluster import guest_tasks
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import as_shown
 from provd.web.hosts.host_views import attention_of
@@ -69,17 +71,24 @@ def cluster_health_view(parts: Parts) -> ClusterHealthView:
 
 
 def concerns_of(parts: Parts) -> list[Concern]:
-    found = [*concerns.of_nodes(parts.store.read_cached(nodes.reports).values()), *_of_hosts(parts)]
+    found = [
+        *concerns.of_nodes(parts.store.read_cached(nodes.reports).values()),
+        *_of_hosts(parts),
+        *_of_provd(parts),
+    ]
     return sorted(found, key=lambda one: not one.is_urgent)
 
 
 def as_check(concern: Concern) -> Check:
     """Never blocked: that would say that provd cannot work."""
+    if concern.check is not None:
+        return concern.check
     return warning(concern.name, concern.message, advice=concern.action.in_words)
 
 
 def _of_hosts(parts: Parts) -> Iterator[Concern]:
     active = {one.host_id: one for one in parts.store.read_cached(operations.active)}
+    waiting = parts.store.read_cached(guest_tasks.counts)
     for stored in parts.store.read_cached(hosts.everyone):
         host, operation = as_shown(parts, stored), active.get(stored.id)
         attention = attention_of(parts, host, operation)
@@ -97,6 +106,19 @@ def _of_hosts(parts: Parts) -> Iterator[Concern]:
             message = f"An operation has left something to do on {host.hostname}."
             action = on_page(host, "See what is left", "leftovers", "#leftovers")
             yield Concern(name="leftovers", message=message, action=action, host=host)
+        if operation is None and (count := waiting.get(host.id)):
+            message = (
+                f"{counted(count, 'guest')} of {host.hostname} {'does' if count == 1 else 'do'} not run."
+            )
+            action = on_page(host, "Show the guests", "guests", "#guest-tasks")
+            yield Concern(name="guests", message=message, action=action, host=host)
+
+
+def _of_provd(parts: Parts) -> Iterator[Concern]:
+    """Without a cluster, provd has no place for copies and no saved settings to lose."""
+    if parts.cluster_access.exists and (check := parts.recovery.check()) is not None:
+        action = Action(label="Open Recovery", href="/recovery", command="provd recovery status")
+        yield Concern(name="recovery", message=check.message, action=action, check=check)
 
 
 def _failed(host: Host) -> Concern:

@@ -57,6 +57,8 @@ class GuestFateView(TypedDict):
     message: str
     backup: str | None
     """What `restore_guests` would restore."""
+    restorable: bool
+    """`restore_guests` can name it. On the last node, provd looks for its backup afterwards."""
     replica: str | None
     """The member on which provd can start it from a replica."""
     volumes: Sequence[VolumeFateView]
@@ -83,6 +85,8 @@ class ReplacementView(TypedDict):
     guests: Sequence[GuestFateView]
     needs_word: bool
     """No power driver reports the old system as off, so `old_system_is_off` is needed."""
+    last_node: bool
+    """No node answers, so it gets the cluster's configuration. That needs `all_nodes_are_off`."""
     needs_lower_votes: bool
     untested: Sequence[Untested]
     steps: Sequence[str]
@@ -119,15 +123,16 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
             for one in disks
             if (serial := stable_name(one, disks))
         },
-        "guests": [] if isinstance(facts.guests, str) else [_fate_view(one) for one in facts.guests],
-        "needs_word": not is_alive and facts.life.power is not PowerState.OFF,
+        "guests": [] if isinstance(facts.guests, str) else [_fate_view(facts, one) for one in facts.guests],
+        "needs_word": not is_alive and facts.life.power is not PowerState.OFF and not facts.last_node,
+        "last_node": facts.last_node is not None and not is_alive and not facts.last_node.running,
         "needs_lower_votes": facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name)),
         "untested": [Untested(one.name) for one in report.checks if one.needs_consent],
         "steps": [row.title for row in plan],
     }
 
 
-def _fate_view(found: GuestFate) -> GuestFateView:
+def _fate_view(facts: ReplacementFacts, found: GuestFate) -> GuestFateView:
     guest = found.guest
     return {
         "vmid": guest.vmid,
@@ -135,6 +140,7 @@ def _fate_view(found: GuestFate) -> GuestFateView:
         "fate": found.fate,
         "message": found.message,
         "backup": found.backup.volume if found.backup is not None else None,
+        "restorable": facts.can_restore(found),
         "replica": found.replica.node if found.replica is not None else None,
         "volumes": [
             {

@@ -1,0 +1,14 @@
+"""The return of a cluster of which no node is left."""
+
+from attrs import frozen
+
+
+@frozen(kw_only=True)
+class Revival:
+    """No node is left, so a host comes back as the only one of its cluster."""
+
+    cluster: str
+    snapshot_id: int
+    """The one with the newest /etc/pve. It can be of another host."""
+    others: dict[str, str]
+    """The addresses of the other nodes, by name. None of them may answer."""

@@ -1,0 +1,167 @@
+"""When no node is left, the new system does not join: it becomes a cluster with the saved /etc/pve."""
+
+from collections.abc import Sequence
+from functools import partial
+from importlib.resources import files
+
+from attrs import evolve, frozen
+
+from provd.cluster.api.member import check_certificate
+from provd.cluster.connect.revoke import accepts_token
+from provd.cluster.credentials.others import find_others, remove_others
+from provd.cluster.join.rules import membership_problem
+from provd.cluster.ssh import certificate
+from provd.cluster.ssh.host import HostSsh
+from provd.cluster.ssh.shell import shell
+from provd.domain.activity import Event, Level
+from provd.domain.cluster.revival import Revival
+from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed
+from provd.domain.hosts import IPAddress
+from provd.domain.lifecycle import Fact, State
+from provd.operations.steps.context import Context
+from provd.preflight.replacement.last_node import held_back, open_cluster_files, still_running
+from provd.profile import cluster_files
+from provd.profile.cluster_files.prepare import ClusterFiles
+from provd.profile.cluster_files.save import PVE
+from provd.profile.restore import transfer
+from provd.profile.restore.archive import Entry
+from provd.profile.restore.changes import ROOT_KEY
+from provd.store import hosts, leftovers
+from provd.store.cluster import members, snapshots
+from provd.store.cluster.members import RememberedMember
+from provd.store.host_changes import Change
+from provd.system.polling import Pauses
+from provd.system.ssh import Session
+
+POLL_SECONDS = 1.0
+SOURCE = "run/provd-cluster-files"
+HELD_BACK = "held_back"
+"""A leftover that only the owner can resolve."""
+
+WRITE = files(cluster_files).joinpath("write.sh").read_text()
+
+
+async def require_others_off(context: Context, revival: Revival) -> None:
+    """Raises `CannotInstall`."""
+    if running := await context.services.old_machines.running(revival.others):
+        check = still_running(running)
+        raise CannotInstall(check.message, advice=["Switch them off. If they work, replace the host again."])
+
+
+@frozen
+class LastNode:
+    revival: Revival
+
+    async def acquire_lock(self, context: Context) -> None:
+        """The host is `joining` from now on."""
+
+        def begin(change: Change) -> None:
+            if hosts.get(change.db, context.host_id).state is not State.JOINING:  # since before a restart
+                change.fact(
+                    context.host_id, Fact.JOIN_STARTED, f"restoring the cluster {self.revival.cluster}"
+                )
+
+        await context.services.membership_lock.acquire(context.operation, begin=begin)
+
+    async def run(self, context: Context, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
+        """Return when the cluster answers provd. The caller sets the deadline. Raises `ClusterFailed`."""
+        saved, revoked = await self._read(context)
+        if held := " ".join(held_back(saved)):
+            await context.owe(HELD_BACK, held)
+        await require_others_off(context, self.revival)
+        await self._write(context, saved, revoked, links or (ssh.address,))
+        member = RememberedMember(
+            name=context.node,
+            address=str(ssh.address),
+            fingerprint=certificate.parse_fingerprint(await context.run(certificate.COMMAND)),
+            seen_at=context.operation.started_at,
+        )
+        await context.fleet.change(partial(_recognize, context, member))
+        await self._verify(context, ssh, member)
+        await ssh.run(context, partial(_remove_former_provds, context))
+        message = f"{context.node} is the only node of {self.revival.cluster}, with its saved configuration"
+        await context.report(Event.CLUSTER_CREATED, message)
+        if held:
+            await context.report(Event.CLUSTER_CREATED, held, Level.WARNING)
+
+    async def _read(self, context: Context) -> tuple[ClusterFiles, list[str]]:
+        """Also returns the root key of the old system. The node's own files are those of its own snapshot."""
+        snapshot = context.fleet.store.read(lambda db: snapshots.find(db, self.revival.snapshot_id))
+        saved = await open_cluster_files(context.services.old_system, snapshot) if snapshot else None
+        if saved is None:
+            cause = f"Snapshot {self.revival.snapshot_id} with the cluster's configuration cannot be read."
+            raise JoinFailed(cause, advice=["Replace the host again."])
+        old = await context.services.old_system.settings(context, context.snapshot)
+        if old is None:
+            return saved, []
+        own = {path.removeprefix(PVE): one for path, one in old.files.items() if path.startswith(PVE)}
+        own.pop(f"nodes/{context.node}/lrm_status", None)
+        return ClusterFiles({**saved.files, **own}), old.read(ROOT_KEY).split()[1:2]
+
+    async def _write(
+        self, context: Context, saved: ClusterFiles, revoked: Sequence[str], links: Sequence[IPAddress]
+    ) -> None:
+        key, entry = context.services.access.credentials.key, context.membership
+        if key is None:
+            raise JoinFailed("provd has no SSH key for the cluster.")
+        prepared = {
+            f"{SOURCE}/{path}": Entry(one.content, 0o600)
+            for path, one in saved.for_last_node(revoked).items()
+        }
+        try:
+            await transfer.upload(context.run, {SOURCE: Entry(mode=0o700, is_directory=True), **prepared})
+        except ProfileFailed as exc:
+            raise JoinFailed(f"{context.node} did not get the cluster's configuration: {exc}") from exc
+        options = ["--nodeid", str(entry.nodeid or 1), "--votes", str(max(1, entry.votes))]
+        options += [word for number, one in enumerate(links) for word in (f"--link{number}", str(one))]
+        done = await context.run(shell(WRITE, context.node, key.public_line, self.revival.cluster, *options))
+        if done.exit_status != 0:
+            raise JoinFailed(f"{context.node} could not restore the cluster: {done.last_lines}")
+
+    async def _verify(self, context: Context, ssh: HostSsh, member: RememberedMember) -> None:
+        """The saved configuration can be older than provd's token."""
+        services, reported, pauses = context.services, "", Pauses(POLL_SECONDS)
+        has_issued = False
+        while True:
+            try:
+                await check_certificate(member.address, services.access.section.api_port, member.fingerprint)
+                if not has_issued and not await _accepts_token(context, member):
+                    await ssh.run(context, services.own_token.issue)
+                    has_issued = True
+                problem = membership_problem(await services.admin.cluster(None), context.node, ssh.address)
+            except ClusterFailed as exc:
+                problem = str(exc)
+            if problem is None:
+                return
+            if problem != reported:
+                await context.report(Event.JOIN_UNVERIFIED, f"the cluster is not ready yet: {problem}")
+                reported = problem
+            await pauses.wait()
+
+
+async def _accepts_token(context: Context, member: RememberedMember) -> bool:
+    access = context.services.access
+    token = access.credentials.token
+    return token is not None and await accepts_token(member, access.section.api_port, token)
+
+
+def _recognize(context: Context, member: RememberedMember, change: Change) -> None:
+    """What earlier operations have left in the old cluster has gone with it."""
+    members.remember(change.db, [evolve(member, seen_at=change.at)])
+    members.pin_host_keys(change.db, member.name, hosts.host_keys(change.db, context.host_id))
+    context.services.access.identify_by(change.db, member)
+    for step in OF_THE_OLD_CLUSTER:
+        leftovers.resolve(change.db, context.host_id, step)
+
+
+async def _remove_former_provds(context: Context, session: Session) -> None:
+    """The configuration can be from before a recovery of provd."""
+    own = context.services.access.credentials
+    await remove_others(session, await find_others(session, own), own)
+
+
+OF_THE_OLD_CLUSTER = (
+    *("renew_key", "remove_dead", "revoke_keys", "share_key", "forget_ceph", "start_ceph", "wait_for_ceph"),
+    *("connect_qdevice", "end_maintenance", leftovers.RETURN_GUESTS, leftovers.RESUME_REPLICATION),
+)
+"""The names of the steps that need other members."""

@@ -1,0 +1,170 @@
+"""A replacement when no node of the cluster is left: the saved /etc/pve, and whether the others are off."""
+
+from collections.abc import Collection, Iterator, Sequence
+from datetime import datetime
+
+from attrs import evolve, frozen
+
+from provd.cluster.replace.remains import StorageDefinition, StoredGuest
+from provd.cluster.status.guest_config import Volume
+from provd.domain.checks import Check, blocked, impossible, ok, warning
+from provd.domain.cluster.fates import GONE, Fate, GuestFate, GuestRemains, Place, VolumeFate, fate_of
+from provd.domain.cluster.revival import Revival
+from provd.domain.cluster.snapshot import Snapshot
+from provd.domain.errors import ProfileFailed, StoreError, StoreUnavailable
+from provd.domain.hosts import Host
+from provd.domain.machines.power import PowerState
+from provd.domain.text.wording import duration, listed
+from provd.preflight.replacement.old_machine import OldMachines
+from provd.preflight.replacement.places import DeadNode
+from provd.profile.cluster_files.prepare import HA, REPLICATION, STORAGE, ClusterFiles
+from provd.profile.cluster_files.save import cluster_part
+from provd.profile.old_system import OldSystem
+from provd.store import hosts
+from provd.store.cluster import snapshots
+from provd.store.database import Db
+
+NAME = "last node"
+
+
+@frozen(kw_only=True)
+class LastNode:
+    files: ClusterFiles
+    saved_at: datetime
+    """When those files were last known to be current."""
+    revival: Revival
+    running: Sequence[str]
+    """The other nodes that answer."""
+    powered: Sequence[str]
+    """Those that a power driver reports as on."""
+
+
+async def read_last_node(
+    old_system: OldSystem, machines: OldMachines, host: Host, wanted: int | None
+) -> LastNode | None:
+    """With the /etc/pve of the snapshot `wanted`, else the newest of any node. None: none can be read."""
+    read = old_system.store.read
+    for saved_at, snapshot in read(lambda db: _candidates(db, wanted)):
+        files = await open_cluster_files(old_system, snapshot)
+        if files is None or host.hostname not in map(str.lower, files.nodes):
+            continue
+        known = {one.hostname: one for one in read(hosts.everyone)}
+        others = [
+            known[name] for name in map(str.lower, files.nodes) if name in known.keys() - {host.hostname}
+        ]
+        addresses = {one.hostname: str(one.ip) for one in others if one.ip is not None}
+        addresses |= {one.name.lower(): one.address for one in old_system.connection.remembered()}
+        addresses.pop(host.hostname, None)
+        return LastNode(
+            files=files,
+            saved_at=saved_at,
+            revival=Revival(cluster=files.name, snapshot_id=snapshot.id, others=addresses),
+            running=await machines.running(addresses),
+            powered=[one.hostname for one in others if (await machines.power_of(one))[0] is PowerState.ON],
+        )
+    return None
+
+
+async def open_cluster_files(old_system: OldSystem, snapshot: Snapshot) -> ClusterFiles | None:
+    """None: the snapshot has none that can be read."""
+    try:
+        files = cluster_part(await old_system.snapshots.open(snapshot))
+    except StoreUnavailable:
+        raise
+    except (StoreError, ProfileFailed):
+        return None
+    return ClusterFiles(files) if files is not None else None
+
+
+def _candidates(db: Db, wanted: int | None) -> list[tuple[datetime, Snapshot]]:
+    """The newest comes first. A host's newest snapshot counts from when it was last confirmed."""
+    found = []
+    for host in hosts.everyone(db):
+        attempt = snapshots.last_attempt(db, host.id)
+        confirmed = attempt.succeeded_at if attempt is not None else None
+        for number, one in enumerate(one for one in snapshots.history(db, host.id) if one.is_regular):
+            found.append((max(one.taken_at, confirmed) if confirmed and not number else one.taken_at, one))
+    found.sort(key=lambda pair: (pair[1].id == wanted, pair[0], pair[1].id), reverse=True)
+    return found
+
+
+def still_running(names: Collection[str]) -> Check:
+    """The operation asks this again before it installs, and before it writes the configuration."""
+    return impossible(
+        NAME,
+        f"These nodes still answer: {listed(sorted(names))}. provd never writes a saved configuration "
+        "beside a living cluster.",
+        advice="Run `provd cluster check`, and repair provd's access. If they are dead, switch them off.",
+    )
+
+
+def others_are_off(last: LastNode, name: str, *, has_word: bool) -> Check:
+    if last.running:
+        return still_running(last.running)
+    others = [one for one in last.files.nodes if one.lower() != name]
+    if not has_word:
+        danger = (
+            f" If {listed(others)} still ran, two clusters would write to the same disks." if others else ""
+        )
+        return impossible(
+            NAME,
+            f"No node of {last.files.name} answers, so {name} would come back as its only node.{danger}",
+            advice="Make sure that all old nodes are off, and stay off. Then confirm that: in the dialog, "
+            "with `--all-nodes-are-off`, or with `all_nodes_are_off` in the API.",
+        )
+    if last.powered:
+        advice = "Switch it off. Override this check only if it has no old system any more."
+        return blocked(NAME, f"A power driver reports that {listed(last.powered)} is on.", advice=advice)
+    if others:
+        message = (
+            f"{name} comes back as the only node of {last.files.name}. Replace {listed(others)} afterwards."
+        )
+        return warning(NAME, message, advice="Never start their old systems again on this network.")
+    return ok(NAME, f"You have confirmed that the only node of {last.files.name} is off.")
+
+
+def configuration(last: LastNode, at: datetime) -> Check:
+    age = duration(max(0, (at - last.saved_at).total_seconds()))
+    message = f"The cluster gets its configuration of {age} ago: guests, storages, users, jobs and firewall."
+    if held := " ".join(held_back(last.files)):
+        return warning("cluster configuration", f"{message} {held}", advice="The host's page reminds you.")
+    return ok("cluster configuration", message, f"from snapshot {last.revival.snapshot_id}")
+
+
+def held_back(files: ClusterFiles) -> Iterator[str]:
+    """A sentence for each thing that the owner has to switch on again."""
+    if services := files.held(HA):
+        yield (
+            f"HA ignores {listed(services, 20)}. Once the cluster has three votes, run "
+            "`ha-manager set SERVICE --state started`."
+        )
+    if jobs := files.held(REPLICATION):
+        yield f"Replication would overwrite replicas, so these jobs are disabled: {listed(jobs, 20)}."
+    if storages := files.held(STORAGE):
+        yield f"provd does not bring Ceph back, and disables {listed(storages, 20)}. Keep its disks."
+    if files.has_qdevice:
+        yield "The cluster has no QDevice until you run `pvecm qdevice setup`."
+
+
+def saved_fates(files: ClusterFiles, node: str, dead: DeadNode, at: datetime) -> list[GuestFate]:
+    """No node can look for disks or backups yet."""
+    storages = files.storages
+
+    def locate(volume: Volume) -> VolumeFate:
+        storage: StorageDefinition | None = storages.get(volume.storage)
+        if not volume.storage:
+            return VolumeFate(volume.key, volume.name, dead.place_of_path(volume.name))
+        if storage is None or storage.is_shared:
+            return VolumeFate(volume.key, volume.name, Place.UNREACHABLE)
+        return VolumeFate(volume.key, volume.name, dead.place_of_storage(storage))
+
+    def fate(guest: StoredGuest) -> GuestFate:
+        volumes = [locate(one) for one in guest.disks]
+        remains = GuestRemains(vmid=guest.vmid, kind=guest.kind, name=guest.name, node=node, volumes=volumes)
+        found = fate_of(evolve(remains, unsearched=["any storage"]), at)
+        if found.fate is not Fate.UNKNOWN:
+            return found
+        losses = "".join(f"{one}. " for one in volumes if one.place in GONE)
+        return evolve(found, message=f"{losses}provd looks for its disks and backups when {node} is back.")
+
+    return [fate(one) for one in files.guests if one.node.lower() == node.lower()]

@@ -1,0 +1,147 @@
+"""When no node is left, one comes back with the cluster's configuration."""
+
+import json
+import time
+
+from deploy.lab.cluster.state import Guest, Storage
+from deploy.lab.machine.root_directory import write_file
+from endtoend.cluster.test_connect import CONNECTION, hosts_of, unconnected
+from endtoend.cluster.test_members import cluster_with
+from endtoend.cluster.test_replace import blockers
+from endtoend.command import provd
+from endtoend.updates.small_clusters import cluster_of, running
+
+__all__ = ["unconnected"]
+
+WORD = {"all_nodes_are_off": True}
+FORMER_KEY = f"ssh-ed25519 {'A' * 68} provd-0123abcd@pve"
+
+
+def add_container(world, vmid, node):
+    with world.cluster.edit() as state:
+        if len(state.storages) == 1:
+            nas = Storage(storage="nas", type="nfs", content="backup", shared=True)
+            state.storages += [Storage(storage="local-lvm", type="lvmthin"), nas]
+        state.storages[-1].backups[f"nas:backup/vzdump-lxc-{vmid}-2026_01_01-03_00_00.tar.zst"] = time.time()
+        config = {"rootfs": f"local-lvm:vm-{vmid}-disk-0", "onboot": "1"}
+        state.guests.append(Guest(vmid=vmid, node=node, type="lxc", name="wiki", config=config))
+
+
+async def destroy(world, machine):
+    name = world.hostname(machine)
+    await world.power_off(machine)
+    machine.replace_disk("nvme0n1", serial=f"NEW{name.upper()}")
+    with world.cluster.edit() as state:
+        for guest in (one for one in state.guests if one.node == name):
+            guest.lost, guest.status = [guest.config["rootfs"]], "stopped"
+
+
+async def install(world, host, machine, operation):
+    await world.until(host, "pxe_ready")
+    world.power_on(machine)
+    return await world.until_over(operation)
+
+
+async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unconnected):
+    world, config = unconnected, unconnected.lab.configuration
+    old = world.member_machine(2)
+    await world.power_on_member(old)
+    await world.member_down("pve1")
+    with world.cluster.edit() as state:
+        del state.nodes["pve1"]
+        state.name = None
+    (world.cluster.pve / "corosync.conf").unlink()
+    add_container(world, 101, "pve2")
+    login = {"address": old.ip, "fingerprint": world.cluster.fingerprint("pve2"), "password": world.password}
+    await world.call("POST", CONNECTION, {**login, "create_cluster": "home"}, expect=201)
+    host = (await hosts_of(world))["pve2"]
+    path = f"/api/hosts/{host['id']}"
+    write_file(world.cluster.pve / "priv/storage/nas.pw", "the password of the share")
+    world.cluster.authorize(FORMER_KEY)
+    await world.call("POST", f"{path}/snapshots")
+    old_keys = set(world.cluster.authorized_keys())
+    old_corosync_key = (world.cluster.directory / "authkey").read_bytes()
+    assert not (await world.call("POST", f"{path}/replace?dry_run=true", WORD))["last_node"]
+
+    await destroy(world, old)
+    plan = await world.call("POST", f"{path}/replace?dry_run=true", {"force": ["last node"]})
+    assert (plan["last_node"], blockers(plan), plan["overridable"]) == (True, {"last node"}, False)
+    assert [(one["vmid"], one["fate"], one["restorable"]) for one in plan["guests"]] == [
+        (101, "unknown", True)
+    ]
+
+    new = world.machine(4)
+    options = ["--mac", new.mac, "--serial", new.serial, "--restore-guest", "101", "--start-restored"]
+    started = await provd(
+        "host", "replace", "pve2", *options, "--all-nodes-are-off", "-y", "-o", "json", config=config
+    )
+    assert started.status == 0, started.err
+    over = await install(world, host, new, json.loads(started.out))
+    assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
+
+    state = world.cluster.read()
+    assert (state.name, world.member_states(), running(world)) == ("home", {"pve2": True}, {101})
+    assert (world.cluster.pve / "priv/storage/nas.pw").read_text() == "the password of the share"
+    assert (world.cluster.directory / "authkey").read_bytes() != old_corosync_key
+    gone = old_keys - set(world.cluster.authorized_keys())
+    assert {FORMER_KEY, *(one for one in old_keys if one.endswith("root@pve2"))} <= gone
+    assert (await world.call("POST", "/api/cluster"))["quorate"]
+    assert (await world.host(host))["health"]["status"] == "well"
+    await world.call("POST", f"{path}/snapshots")
+
+
+async def test_the_other_nodes_are_replaced_as_usual_afterwards(tmp_path):
+    async with cluster_of(tmp_path, 2, 3) as (world, machines, hosts):
+        paths = [f"/api/hosts/{host['id']}" for host in hosts]
+        ids = {name: node.nodeid for name, node in world.cluster.read().nodes.items()}
+        await world.call("POST", f"{paths[0]}/snapshots")
+        add_container(world, 102, "pve2")
+        add_container(world, 103, "pve3")
+        await world.call("POST", f"{paths[1]}/snapshots")
+        for machine in machines:
+            await destroy(world, machine)
+
+        # The word for one node is not that for all. The newest configuration is that of pve3.
+        plan = await world.call("POST", f"{paths[0]}/replace?dry_run=true", {"old_system_is_off": True})
+        assert (blockers(plan), [one["vmid"] for one in plan["guests"]]) == ({"last node"}, [102])
+        first = await world.call("POST", f"{paths[0]}/replace", WORD, expect=202)
+        await world.until(hosts[0], "pxe_ready")
+        second = await world.call("POST", f"{paths[1]}/replace", WORD, expect=202)
+        over = await install(world, hosts[0], machines[0], first)
+        assert (over["outcome"], running(world)) == ("done", set()), await world.messages(over)
+        [task] = (await world.call("GET", f"{paths[0]}/guests"))["guests"]
+        assert (task["vmid"], task["actions"]) == (102, ["restore"])
+        refused = await world.until_over(second)
+        assert (refused["outcome"], "still answer: pve2" in refused["detail"]) == ("failed", True)
+
+        await world.call("POST", "/api/cluster")
+        attention = (await world.call("GET", "/api/health"))["attention"]
+        assert {"provd host replace pve3", "provd host guests pve2"} <= {
+            one["action"]["command"] for one in attention
+        }
+        request = {"old_system_is_off": True, "restore_guests": [103]}
+        operation = await world.call("POST", f"{paths[1]}/replace", request, expect=202)
+        over = await install(world, hosts[1], machines[1], operation)
+        assert (over["outcome"], over["detail"]) == ("done", ""), await world.messages(over)
+        state = world.cluster.read()
+        assert {name: node.nodeid for name, node in state.nodes.items() if node.online} == ids
+        assert [one.vmid for one in state.guests if one.lost] == [102]
+
+
+async def test_a_node_that_answers_keeps_the_configuration_from_being_written(tmp_path):
+    """Before the start, and if it comes back during the installation."""
+    async with cluster_with(tmp_path, 2, members=1) as (world, [machine], [host]):
+        path = f"/api/hosts/{host['id']}"
+        await world.call("POST", f"{path}/snapshots")
+        await destroy(world, machine)
+        world.set_faults(broken_paths=["/cluster/status"])
+        refused = await world.call("POST", f"{path}/replace", {**WORD, "force": ["last node"]}, expect=409)
+        assert "still answer: pve1" in refused["detail"]
+
+        await world.member_down("pve1")
+        operation = await world.call("POST", f"{path}/replace", WORD, expect=202)
+        await world.until(host, "pxe_ready")
+        await world.member_up("pve1")
+        over = await install(world, host, machine, operation)
+        assert (over["outcome"], "still answer: pve1" in over["detail"]) == ("failed", True)
+        assert not (machine.root / "etc/pve/corosync.conf").exists()
