@@ -16,7 +16,7 @@ directory_of() {
                 "$r/etc/proxmox-backup/datastore.cfg"
             ;;
         dir:*)
-            awk -v name="${1#dir:}" -v node="$(hostname)" '
+            awk -v name="${1#dir:}" -v node="$(hostname | cut -d . -f 1)" '
                 /^[^ \t]/ { ours = $1 == name }
                 ours && sub(/^[ \t]+map[ \t]+/, ",") && index($0 ",", ",node=" node ",") {
                     sub(/.*,path=/, ""); sub(/,.*/, ""); print; exit

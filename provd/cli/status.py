@@ -31,12 +31,13 @@ def status(client: Client, output: str) -> None:
         print_json(found)
     else:
         hosts = ", ".join(f"{count} {state}" for state, count in found["hosts"].items() if count)
+        attention = found.get("health", {}).get("attention", ())
         print_fields(
             {
                 "provd": f"{found['version']} at {client.place}",
                 "running for": duration(found["uptime_seconds"]),
                 "hosts": hosts or "none yet",
-                "next step": next_step(client),
+                "next step": "" if any(one["urgent"] for one in attention) else next_step(client),
                 "renewal": described(renewal) if (renewal := found.get("renewal")) else "",
             }
         )

@@ -63,8 +63,7 @@ def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState
 
 
 def _was_erased(db: Db, host: Host) -> bool:
-    kinds = [one.kind for one in operations.latest(db, 1, host_id=host.id)]
-    return host.state is State.REGISTERED and kinds == [Kind.WIPE]
+    return host.state is State.REGISTERED and operations.last_kind(db, host.id) is Kind.WIPE
 
 
 def reports(db: Db) -> Mapping[str, NodeReport]:

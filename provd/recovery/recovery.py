@@ -17,6 +17,12 @@ from provd.recovery.survival import NAME, WOULD_NOT, check_copies
 from provd.store.database import now
 from provd.system.keys import RESTORE_KEY
 
+OTHER_PROVD = warning(
+    NAME,
+    "Another provd can log in to the cluster.",
+    advice="Recover it with `provd recovery restore`, or lock it out with `provd recovery others --remove`.",
+)
+
 
 @frozen(kw_only=True, eq=False)
 class Recovery:
@@ -70,10 +76,9 @@ class Recovery:
                 self.handover.problem,
                 "Keep it off. provd locks it out as soon as the cluster has quorum.",
             )
-        if self.copies.key is not None:
-            return check_copies(state, self.copies.places, now())
-        if state.declined:
-            return None
+        if self.copies.key is not None or state.declined:
+            found = check_copies(state, self.copies.places, now()) if self.copies.key is not None else None
+            return found or (OTHER_PROVD if state.other_access else None)
         if state.other_copies:
             return warning(
                 NAME,

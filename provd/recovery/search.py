@@ -24,7 +24,7 @@ from provd.store.recovery import recovery
 from provd.system.keys import KeyPair
 from provd.system.ssh import Session, connect, learn_host_key
 
-OTHER_KEY = "the copies were made with another recovery key. Use the key that you have downloaded last"
+OTHER_KEY = "the copies were made with another recovery key. Use the last key of the former provd"
 
 
 @frozen(eq=False)

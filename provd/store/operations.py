@@ -289,3 +289,7 @@ def set_image(db: Db, operation_id: OperationId, image_id: int) -> None:
 def image_of(db: Db, operation_id: OperationId) -> int | None:
     row = db.execute("SELECT image_id FROM operations WHERE id = ?", (operation_id,)).fetchone()
     return row["image_id"] if row is not None else None
+
+
+def last_kind(db: Db, host_id: HostId) -> Kind | None:
+    return next((one.kind for one in latest(db, 1, host_id=host_id)), None)

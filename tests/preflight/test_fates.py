@@ -97,7 +97,7 @@ def lab(tmp_path):
     nodes = {name: FakeRoot(tmp_path / name) for name in ("pve1", "pve2", "pve3")}
     for name, node in nodes.items():
         for program, body in {
-            "hostname": f"echo {name}",
+            "hostname": f"echo {name}.example.org",
             "pvesh": PVESH,
             "zfs": "",
             "findmnt": "echo ext4",
@@ -287,3 +287,36 @@ async def test_the_new_node_can_be_the_only_one_to_look_from(lab):
     ]
     assert (found[0].backup.volume, "/srv/empty is empty" in found[1].message) == (volume, True)
     assert "not mounted" in found[3].message
+
+
+@pytest.mark.parametrize(
+    ("setting", "advice"),
+    [
+        ("lock: backup", "`qm unlock 100`"),
+        ("ide2: local-lvm:iso/debian.iso,media=cdrom", "`qm set 100 --ide2 none,media=cdrom`"),
+    ],
+)
+async def test_what_keeps_an_intact_guest_from_starting_is_named(lab, setting, advice):
+    found = await lab.fate(f"{UUID}scsi0: nas:vm-100-disk-0\n{setting}\n")
+    assert (found.fate, advice in found.message) == ("shared", True)
+
+
+@pytest.mark.parametrize(("in_backup", "lacks"), [("", ("mp0",)), ("mp0: /tank/photos,mp=/data\n", ())])
+async def test_a_container_only_gets_the_bind_mounts_of_its_backup(lab, in_backup, lacks):
+    container = "hostname: web\nrootfs: local-lvm:vm-100-disk-0\n"
+    lab.backup(24, container + in_backup, kind="lxc")
+    lab.view = evolve(lab.view, cluster=cluster(3))
+    lab.has("local-lvm")
+    lab.nodes["pve3"].put("tank/photos/a", "x")
+    found = await lab.fate(f"{container}mp0: /tank/photos,mp=/data\n", kind="lxc")
+    assert found.guest.backup_lacks == lacks
+
+
+async def test_a_container_on_several_storages_is_not_restored_onto_one(lab):
+    container = "hostname: web\nrootfs: local-lvm:vm-100-disk-0\nmp0: tank:subvol-100-disk-0,mp=/a,backup=1\n"
+    lab.backup(24, container, kind="lxc")
+    lab.view = evolve(lab.view, cluster=cluster(3))
+    lab.has("local-lvm")
+    lab.has("tank")
+    found = await lab.fate(container, kind="lxc")
+    assert (found.fate, found.backup, "several storages" in found.message) == ("backup", None, True)

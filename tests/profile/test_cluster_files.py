@@ -1,11 +1,15 @@
 """/etc/pve is saved with a snapshot, and prepared for a cluster of one."""
 
+from datetime import UTC, datetime
+
 import pytest
 
 from fake_root import FakeRoot
 from provd.cluster.ssh.shell import shell
 from provd.domain.errors import ProfileFailed
 from provd.operations.steps.last_node import SOURCE, WRITE
+from provd.preflight.replacement.last_node import saved_fates
+from provd.preflight.replacement.places import DeadNode
 from provd.profile.cluster_files.prepare import HA, KEYS, REPLICATION, STORAGE, ClusterFiles
 from provd.profile.cluster_files.save import (
     cluster_changes,
@@ -15,6 +19,7 @@ from provd.profile.cluster_files.save import (
     with_cluster_files,
 )
 from provd.profile.restore.archive import Entry
+from provd.profile.restore.paths import Topic, topic_of
 from provd.profile.restore.settings import Settings, listing
 
 COROSYNC = """\
@@ -86,7 +91,7 @@ def test_nothing_starts_by_itself_and_no_old_system_gets_in():
     ]
     assert {name for name, one in saved.storages.items() if not one.is_shared} == {"local"}
     assert [saved.held(path) for path in (HA, REPLICATION, STORAGE)] == [
-        ["ct:101", "vm:102"],
+        ["ct:101 (was started)", "vm:102 (was started)"],
         ["101-0"],
         ["own"],
     ]
@@ -115,3 +120,15 @@ async def test_is_never_written_to_a_system_that_is_in_use_or_has_another_name(t
     root.put(present, "other\n")
     done = await root.run(shell(WRITE, "pve1", "ssh-ed25519 AAAA", "home"))
     assert (done.exit_status, root.calls(), (tmp_path / "etc/pve/user.cfg").exists()) == (1, [], False)
+
+
+@pytest.mark.parametrize(("storages", "fate"), [("", "lost"), ("nfs: nas\n\tcontent backup\n", "unknown")])
+def test_backups_on_the_system_disk_have_died_with_it(storages, fate):
+    guest = {"nodes/pve1/lxc/101.conf": "rootfs: local:101/vm-101-disk-0.raw\n"}
+    saved = ClusterFiles(entries({"corosync.conf": "name: pve1\n", STORAGE: storages, **guest}))
+    [found] = saved_fates(saved, "pve1", DeadNode(Settings({})), datetime.now(UTC))
+    assert found.fate == fate
+
+
+def test_the_service_of_a_former_provd_is_not_enabled_again():
+    assert topic_of("etc/systemd/system/multi-user.target.wants/provd.service") is Topic.INSTALLATION

@@ -19,7 +19,7 @@ _FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore
     "--restore", type=int, multiple=True, metavar="VMID", help="Restore its newest verified backup."
 )
 @click.option("--from-replica", type=int, multiple=True, metavar="VMID", help="Start it from its replica.")
-@click.option("--dismiss", type=int, multiple=True, metavar="VMID", help="Only take it off the list.")
+@click.option("--dismiss", type=int, multiple=True, metavar="VMID", help="Take it off the list for good.")
 @click.option("--accept-missing", is_flag=True, help="Start guests whose replica or backup lacks volumes.")
 @click.option("--old-system-is-off", is_flag=True, help="Your word that the old system is off and stays off.")
 @wait_option
@@ -71,9 +71,11 @@ def guests(
 
 
 def _order(task: Json, action: str, start: bool, accept_missing: bool) -> Json:
-    lacks = {"replica": task["replica_lacks"], "restore": task["backup_lacks"] if start else []}.get(
-        action, []
-    )
+    lacks = {
+        "start": task["came_without"],
+        "replica": task["replica_lacks"],
+        "restore": task["backup_lacks"] if start else [],
+    }[action]
     if lacks and not accept_missing:
         raise Failed(
             f"Guest {task['vmid']} would start without the data of {', '.join(lacks)}. "
@@ -96,6 +98,7 @@ def _print_list(listed: Json, hostname: str, output: str) -> None:
     for task in listed["guests"]:
         click.echo(_line(task))
         for action in task["actions"]:
-            click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}")
+            word = " --old-system-is-off" if action == "replica" and task["needs_word"] else ""
+            click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}{word}")
     if listed["busy"] or not listed["guests"]:
         click.echo(listed["busy"] or "No guest needs attention.", err=True)

@@ -27,7 +27,11 @@ def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> No
     rows = [(one["step"], one["message"]) for one in left["leftovers"]]
     none = left["cannot_repair"] if found["operation_id"] else "Nothing is left to do."
     print_table(("step", "leftover"), rows, none=none)
-    if rows:
+    if rows and left.get("in_maintenance"):
+        click.echo(
+            f"It is in maintenance. To end it: provd host maintenance {found['hostname']} off", err=True
+        )
+    elif rows:
         click.echo(
             left["cannot_repair"] or f"To resolve this: provd host repair {found['hostname']}", err=True
         )

@@ -5,7 +5,7 @@ import sys
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.errors import Blocked
+from provd.cli.errors import Blocked, WrongUse
 from provd.cli.members.forecast import untested_option
 from provd.cli.members.guests import guests
 from provd.cli.operations import finish
@@ -108,6 +108,9 @@ def replace(
         print_json(report)
     else:
         _print_plan(report, err=not dry_run)
+    listed = {one["vmid"] for one in report["guests"]}
+    if listed and (typos := sorted(set(body.get("restore_guests", ())) - listed)):
+        raise WrongUse(f"{report['hostname']} has no guest {typos[0]}")
     if report["verdict"] == "blocked" and not (force and report["overridable"]):
         advice = " To replace it anyway, use --force." if report["overridable"] else ""
         raise Blocked(report["message"] + advice, report["checks"])

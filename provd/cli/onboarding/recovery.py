@@ -22,6 +22,9 @@ from provd.cli.output import (
     print_table,
     yes_option,
 )
+from provd.domain.errors import Invalid
+from provd.domain.text.secrets import Secret
+from provd.recovery.key import parse_recovery_key
 from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, read_at_most
 
 PATH = "/api/recovery"
@@ -53,6 +56,8 @@ def on(client: Client, key_file: Path, new_key: bool) -> None:
     """Save a recovery key to KEY_FILE, and turn copies on. provd cannot show the key again."""
     if client.get(PATH)["on"] and not new_key:
         raise Failed("Copies are on already. If you have lost the key, use --new-key")
+    if key_file.exists():
+        raise Failed(f"{key_file} exists. Name another file for the key")
     key = client.post(f"{PATH}/key")
     with open(os.open(key_file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
         file.write(key["file"])
@@ -157,7 +162,14 @@ def read_key(file: IO[bytes] | None) -> str:
     if file is None:
         if not sys.stdin.isatty():
             raise WrongUse("Pass the recovery key with --key-file")
-        return str(click.prompt("Recovery key", hide_input=True, err=True))
+        while True:
+            typed = str(click.prompt("Recovery key", hide_input=True, err=True))
+            try:
+                parse_recovery_key(Secret(typed))
+            except Invalid:
+                click.echo("That is not a recovery key, or it has a typo", err=True)
+            else:
+                return typed
     try:
         return decode_text(read_at_most(file, LARGEST_CREDENTIAL))
     except ValueError as exc:

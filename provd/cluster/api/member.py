@@ -196,7 +196,8 @@ class Member:
         response = await self.send("GET", "/version")
         if response.status_code == 401:
             raise LoginRefused(
-                f"{self.name} rejected the API token {token.name}: disconnect and connect the cluster again,"
+                f"{self.name} rejected the API token {token.name}. Unless another provd has taken over,"
+                " disconnect and connect the cluster again,"
                 " or correct credentials.cluster_token_file; `pveum user token list` shows all tokens"
             )
         read_response(response, f"{self.name}/version")

@@ -14,7 +14,10 @@ from provd.cluster.status.guest_config import GuestConfig, is_true
 from provd.domain.errors import ClusterFailed
 
 _LIST = files(__package__).joinpath("backups.sh").read_text()
-_CONFIG = 'timeout 40 pvesh get "/nodes/$(hostname)/vzdump/extractconfig" --volume "$1" --output-format json'
+_CONFIG = """\
+node="$(hostname | cut -d . -f 1)"
+timeout 40 pvesh get "/nodes/$node/vzdump/extractconfig" --volume "$1" --output-format json
+"""
 _NEXT_ID = """\
 file="${PROVD_ROOT:-}/etc/pve/datacenter.cfg"
 [ ! -e "$file" ] || sed -n 's/^next-id: *//p' "$file"

@@ -4,7 +4,8 @@
 
 storage="$1"
 shift
-listed="$(timeout 40 pvesh get "/nodes/$(hostname)/storage/$storage/content" --content backup --output-format json)" || exit
+node="$(hostname | cut -d . -f 1)"
+listed="$(timeout 40 pvesh get "/nodes/$node/storage/$storage/content" --content backup --output-format json)" || exit
 printf '%s\n' "$listed" | grep -oE '"(ctime|size|state|volid)":("[^"]*|[0-9]+)' | awk -v ids="$*" '
     BEGIN { gsub(/ /, "|", ids) }
     { key = $0; sub(/^"/, "", key); sub(/".*/, "", key); sub(/^"[a-z]+":"?/, ""); row[key] = $0 }

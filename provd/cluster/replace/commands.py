@@ -69,13 +69,17 @@ done
 _GUEST = """\
 kind="$1" vmid="$2" pve="${PROVD_ROOT:-}/etc/pve"
 [ "$kind" = lxc ] && directory=lxc || directory=qemu-server
-conf="$pve/nodes/$(hostname)/$directory/$vmid.conf" rules="$pve/firewall/$vmid.fw"
+conf="$pve/nodes/$(hostname | cut -d . -f 1)/$directory/$vmid.conf" rules="$pve/firewall/$vmid.fw"
 saved="$conf.before-restore"
 exec 9>"${PROVD_ROOT:-}/var/lock/provd-guest-$vmid"
 flock 9
 put_back() {
-    [ ! -e "$conf" ] || mv -f "$conf" "$conf.failed-restore"
-    mv "$saved" "$conf"
+    if [ -e "$conf" ]; then  # Proxmox VE has not cleaned up, so a disk with an old name can be half written.
+        { echo "lock: create"; grep -v '^lock:' "$saved"; } >"$conf.provd-new" || return
+        mv -f "$conf.provd-new" "$conf" && rm "$saved"
+    else
+        mv "$saved" "$conf"
+    fi
     [ ! -e "$rules.before-restore" ] || mv -f "$rules.before-restore" "$rules"
 }
 """

@@ -46,7 +46,8 @@ exit 1
 _STORAGES = "pvesh get /storage --output-format json"
 
 _VOLUMES = r"""
-listed="$(timeout 40 pvesh get "/nodes/$(hostname)/storage/$1/content" --output-format json)" || exit
+node="$(hostname | cut -d . -f 1)"
+listed="$(timeout 40 pvesh get "/nodes/$node/storage/$1/content" --output-format json)" || exit
 printf '%s\n' "$listed" | grep -oE '"volid":"[^"]+' | grep -v :backup/ || :
 """
 

@@ -4,7 +4,7 @@
 # Proxmox VE turns its replication jobs around by itself (pve-guest-common, ReplicationState.pm).
 
 nodes="${PROVD_ROOT:-}/etc/pve/nodes"
-old="$nodes/$3/$1/$2.conf" new="$nodes/$(hostname)/$1/$2.conf" checksum="$4"
+old="$nodes/$3/$1/$2.conf" new="$nodes/$(hostname | cut -d . -f 1)/$1/$2.conf" checksum="$4"
 shift 4
 
 [ "$(cksum <"$old")" = "$checksum" ] || { echo "its configuration has just changed" >&2; exit 1; }

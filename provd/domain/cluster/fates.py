@@ -84,6 +84,8 @@ class Backup:
     at: datetime
     holds: frozenset[str]
     """The keys of the volumes whose data it has."""
+    paths: frozenset[tuple[str, str]] = frozenset()
+    """The bind mounts and devices in its configuration, each with its key."""
 
 
 @frozen
@@ -120,6 +122,8 @@ class GuestRemains:
     """Storages and members on which provd could not look for a copy."""
     restore_obstacle: str = ""
     """Why Proxmox VE would refuse to restore `backup`, as a sentence."""
+    start_obstacles: Sequence[str] = ()
+    """Why it would refuse to start the guest, as sentences."""
 
     @property
     def is_whole(self) -> bool:
@@ -134,9 +138,10 @@ class GuestRemains:
 
     @property
     def backup_lacks(self) -> tuple[str, ...]:
-        """A restored container keeps its bind mounts, so they only count if their data is gone."""
+        """A container gets the bind mounts of its backup, so those only count if their data is gone."""
         holds = self.backup.holds if self.backup is not None else frozenset()
-        kept = [one for one in self.volumes if self.kind == "lxc" and one.is_path and one.place not in GONE]
+        paths = self.backup.paths if self.backup is not None and self.kind == "lxc" else frozenset()
+        kept = [one for one in self.volumes if (one.key, one.name) in paths and one.place not in GONE]
         return tuple(one.key for one in self.volumes if one.key not in holds and one not in kept)
 
 
@@ -153,11 +158,11 @@ class GuestFate:
 
 def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
     if guest.is_unfinished:
-        return GuestFate(guest=guest, fate=Fate.UNKNOWN, message="A restore runs, or was interrupted.")
+        return GuestFate(guest=guest, fate=Fate.UNKNOWN, message=_unfinished(guest))
     if guest.is_whole or (guest.has_moved and guest.runs):
         fate, message = _intact(guest)
         notes = "".join(f" {one}." for one in guest.volumes if one.note)
-        return GuestFate(guest=guest, fate=fate, message=message + notes)
+        return GuestFate(guest=guest, fate=fate, message=" ".join([message + notes, *guest.start_obstacles]))
     fate = _by_copies(guest)
     replica = guest.replica if _helps(guest.replica, guest) else None
     backup = guest.backup if _helps(guest.backup, guest) and _beats_replica(guest) else None
@@ -165,7 +170,7 @@ def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
     sentences = [*_losses(guest, fate)]
     if replica is not None:
         sentences.append(f"{replica.node} has a replica that is {_age(replica.at, at)} old.")
-        sentences += _lacking("The replica", guest.replica_lacks)
+        sentences += [*_lacking("The replica", guest.replica_lacks), *guest.start_obstacles]
     if backup is not None and fate is not Fate.KEPT_DISK:
         sentences.append(f"Its newest verified backup is {_age(backup.at, at)} old: {backup.volume}.")
         sentences += [*_lacking("The backup", guest.backup_lacks), obstacle]
@@ -179,6 +184,15 @@ def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
         backup=None if obstacle else backup,
         replica=replica if can_move else None,
     )
+
+
+def _unfinished(guest: GuestRemains) -> str:
+    if written := " and ".join(one.name for one in guest.volumes if not one.is_path and one.is_found):
+        return (
+            f"A restore was interrupted, so {written} may be half written. "
+            "Remove that with `pvesm free`, and check again."
+        )
+    return "A restore runs, or was interrupted."
 
 
 def _intact(guest: GuestRemains) -> tuple[Fate, str]:

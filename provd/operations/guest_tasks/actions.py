@@ -191,11 +191,10 @@ class _Order:
         if not guest.is_node_online:
             raise ClusterFailed(f"{guest.node} is offline")
         if not await self._is_running(look):
-            if self.order.action is not GuestAction.START:
-                tasks = context.fleet.store.read(lambda db: guest_tasks.of(db, context.host_id))
-                self._require_consent(
-                    [key for one in tasks if one.vmid == guest.vmid for key in one.came_without]
-                )
+            tasks = context.fleet.store.read(lambda db: guest_tasks.of(db, context.host_id))
+            self._require_consent(
+                [key for one in tasks if one.vmid == guest.vmid for key in one.came_without]
+            )
             await self._require_needs(look.stored, guest.node)
             if (service := look.view.service(guest.vmid)) is None:
                 await self._output(guest.node, remains.guest_command(guest.kind, "start", guest.vmid))
@@ -254,7 +253,7 @@ class _Order:
         if jobs := [job.id for job in look.view.jobs_of(vmid) if not job.disabled]:
             message = (
                 f"provd has disabled the replication of guest {vmid} ({', '.join(jobs)}), {why}. "
-                "When you no longer need that copy, enable the job in Proxmox VE."
+                "A migration runs the job too. When you no longer need that copy, enable it in Proxmox VE."
             )
             await self.context.owe(f"replication_{vmid}", message)
             await replication.set_enabled(self.context.services.admin, jobs, enabled=False, avoid="")

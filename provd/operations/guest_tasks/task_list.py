@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.fates import GuestFate
 from provd.domain.cluster.guest_tasks import finding_of, is_open
-from provd.domain.errors import Conflict, NotFound
+from provd.domain.errors import ClusterFailed, Conflict, NotFound
 from provd.domain.hosts import Host, HostId
 from provd.preflight.replacement.collect import dead_node
 from provd.preflight.replacement.guests import read_fates
@@ -30,9 +30,10 @@ def record(
         vmid, task = found.guest.vmid, tasks.get(found.guest.vmid)
         if task is not None and not provisional:
             task = evolve(task, is_provisional=False)
+        is_placeholder = found.guest.is_unfinished and not found.guest.volumes
         if not is_open(found, task):
             guest_tasks.remove(change.db, host_id, vmid)
-        elif (task is None and adds) or (task is not None and not found.guest.is_unfinished):
+        elif (task is None and adds) or (task is not None and not is_placeholder):
             guest_tasks.put(change.db, host_id, vmid, finding_of(found), change.at, provisional=provisional)
 
 
@@ -56,7 +57,11 @@ class TaskList:
         last = read(partial(_last_operation, host=host))
         if not adds and not read(lambda db: guest_tasks.of(db, host_id)):
             return
-        view = await ClusterView.read(self.old_system.admin)
+        try:
+            view = await ClusterView.read(self.old_system.admin)
+        except ClusterFailed as exc:
+            last_node = f"If no node is left, `provd host replace {host.hostname} --dry-run` lists its guests"
+            raise ClusterFailed(f"{str(exc).removesuffix('.')}. {last_node}") from exc
         member = view.cluster.node(host.hostname) if view.cluster is not None else None
         is_offline = member is None or not member.online
         fates: Sequence[GuestFate] = ()

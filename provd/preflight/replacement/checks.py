@@ -46,7 +46,7 @@ def is_dead(
     if member is not None and member.online:
         return impossible(OLD_SYSTEM, f"{name} is online in the cluster.", advice="Rebuild it instead.")
     if life.answers:
-        message = f"{name} still runs: its API answers, although the cluster has no contact with it."
+        message = f"{name} still runs: its API or SSH answers."
         return impossible(OLD_SYSTEM, message, advice="Repair its network or corosync, or switch it off.")
     if life.power is PowerState.OFF:
         return ok(OLD_SYSTEM, f"{life.driver} reports that {name} is off.")
@@ -55,7 +55,7 @@ def is_dead(
             OLD_SYSTEM,
             f"{name} is offline, but it may still run guests and write to shared storage.",
             f"{life.driver} reports that it is on" if life.driver else "no power driver reports its state",
-            "Switch it off or take its old system disk out. Then confirm that: in the dialog, with "
+            "Switch it off or take its old system disk out. Then confirm that: with the check box, with "
             "`--old-system-is-off`, or with `old_system_is_off` in the API.",
         )
     if life.power is PowerState.ON and other_machine:

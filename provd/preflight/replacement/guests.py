@@ -11,8 +11,18 @@ from attrs import evolve, frozen
 from provd.cluster.replace import backups, remains
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
 from provd.cluster.status.guest_config import Volume, is_true
-from provd.domain.cluster.fates import Backup, GuestFate, GuestRemains, Place, Replica, VolumeFate, fate_of
+from provd.domain.cluster.fates import (
+    GONE,
+    Backup,
+    GuestFate,
+    GuestRemains,
+    Place,
+    Replica,
+    VolumeFate,
+    fate_of,
+)
 from provd.domain.errors import ClusterFailed
+from provd.domain.text.untrusted_json import one_line
 from provd.preflight.replacement.places import DeadNode
 from provd.preflight.replacement.witnesses import ClusterView, NoAnswer, RunOn, Witnesses, each
 
@@ -73,6 +83,8 @@ class FateReader:
         """With `backup`, no other one counts."""
         listed = next((one for one in self.view.guests if one.vmid == guest.vmid), None)
         service, is_online = self.view.service(guest.vmid), guest.node in self.view.online
+        volumes = await each(partial(self._volume, guest.node), guest.disks)
+        is_written = any(not one.is_path and one.place not in GONE for one in volumes)
         found = GuestRemains(
             vmid=guest.vmid,
             kind=guest.kind,
@@ -80,15 +92,29 @@ class FateReader:
             node=guest.node,
             is_node_online=is_online,
             has_moved=guest.node != self.node,
-            volumes=await each(partial(self._volume, guest.node), guest.disks),
+            volumes=volumes,
             runs=is_online and listed is not None and listed.status == "running" and await self._runs(guest),
             is_template=is_true(guest.config.settings.get("template")),
-            is_unfinished=guest.config.settings.get("lock") == "create",
+            is_unfinished=guest.config.settings.get("lock") == "create" and (is_written or not volumes),
             ha_state=service.state if service else "",
         )
+        if not found.runs and not found.is_template:
+            found = evolve(found, start_obstacles=await self._start_obstacles(guest))
         if not found.is_whole and not found.runs:
             found = await self._with_backup(guest, await self._with_replica(guest, found), backup)
         return fate_of(found, self.view.at)
+
+    async def _start_obstacles(self, guest: StoredGuest) -> list[str]:
+        """A start resumes a suspended guest, and the lock of a restore has its own rule."""
+        program, found = "pct" if guest.kind == "lxc" else "qm", []
+        if (lock := guest.config.settings.get("lock", "")) not in ("", "create", "suspended"):
+            command = f"{program} unlock {guest.vmid}"
+            found.append(f"It has the lock `{one_line(lock)}`. If no task uses it, run `{command}`.")
+        for one in guest.config.volumes():
+            if one.is_cdrom and ":iso/" in one.name and (await self._volume(guest.node, one)).place in GONE:
+                command = f"qm set {guest.vmid} --{one.key} none,media=cdrom"
+                found.append(f"Its CD image is gone, so it only starts after `{command}`.")
+        return found
 
     async def _runs(self, guest: StoredGuest) -> bool:
         """The cluster can still list the status that the old system has reported."""
@@ -252,11 +278,14 @@ class FateReader:
         content = await self.witnesses.ask(self._readers(guest, storage), backups.read_content, listed)
         if isinstance(content, NoAnswer):
             return f"it cannot be read ({content.reason})"
-        return backups.why_unfit(content, guest) or Backup(listed.volume, listed.at, content.holds)
+        paths = frozenset((one.key, one.name) for one in content.config.volumes() if not one.storage)
+        return backups.why_unfit(content, guest) or Backup(listed.volume, listed.at, content.holds, paths)
 
     async def _obstacle(self, guest: StoredGuest, storage: StorageDefinition) -> str:
         if not storage.is_on(guest.node):
             return f"To restore it, make the storage {storage.storage} available on {guest.node}."
+        if guest.kind == "lxc" and len({one.storage for one in guest.disks} - {""}) > 1:
+            return "Its volumes are on several storages, so restore it with `pct restore`, and name each one."
         rules = await self.witnesses.ask(self.view.online, backups.read_id_rules)
         if isinstance(rules, NoAnswer):
             return f"provd could not read the options of the datacenter ({rules.reason})."

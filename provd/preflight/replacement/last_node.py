@@ -135,8 +135,8 @@ def held_back(files: ClusterFiles) -> Iterator[str]:
     """A sentence for each thing that the owner has to switch on again."""
     if services := files.held(HA):
         yield (
-            f"HA ignores {listed(services, 20)}. Once the cluster has three votes, run "
-            "`ha-manager set SERVICE --state started`."
+            f"HA ignores {listed(services, 20)}. With three votes in the cluster, give each its state "
+            "again: `ha-manager set SERVICE --state STATE`."
         )
     if jobs := files.held(REPLICATION):
         yield f"Replication would overwrite replicas, so these jobs are disabled: {listed(jobs, 20)}."
@@ -149,6 +149,12 @@ def held_back(files: ClusterFiles) -> Iterator[str]:
 def saved_fates(files: ClusterFiles, node: str, dead: DeadNode, at: datetime) -> list[GuestFate]:
     """No node can look for disks or backups yet."""
     storages = files.storages
+    has_backups = any(
+        "backup" in one.content.split(",")
+        and (one.is_shared or dead.place_of_storage(one) is not Place.SYSTEM_DISK)
+        for one in storages.values()
+    )
+    unsearched = ["any storage"] if has_backups else ["the other nodes"] if len(files.nodes) > 1 else []
 
     def locate(volume: Volume) -> VolumeFate:
         storage: StorageDefinition | None = storages.get(volume.storage)
@@ -161,7 +167,11 @@ def saved_fates(files: ClusterFiles, node: str, dead: DeadNode, at: datetime) ->
     def fate(guest: StoredGuest) -> GuestFate:
         volumes = [locate(one) for one in guest.disks]
         remains = GuestRemains(vmid=guest.vmid, kind=guest.kind, name=guest.name, node=node, volumes=volumes)
-        found = fate_of(evolve(remains, unsearched=["any storage"]), at)
+        found = fate_of(evolve(remains, unsearched=unsearched), at)
+        if not has_backups and any(one.place in GONE for one in volumes):
+            return evolve(
+                found, message=f"{found.message} The backups of {node} were on its old system disk."
+            )
         if found.fate is not Fate.UNKNOWN:
             return found
         losses = "".join(f"{one}. " for one in volumes if one.place in GONE)

@@ -20,7 +20,7 @@ from provd.system.ports import listening
 @frozen(kw_only=True)
 class SignsOfLife:
     answers: bool = False
-    """Its API answers with the member's certificate."""
+    """Its API has the member's certificate. Or API or SSH answer, and provd has installed nothing there."""
     power: PowerState = PowerState.UNKNOWN
     driver: str = ""
     """The name of the power driver that says so."""
@@ -35,9 +35,8 @@ class OldMachines:
 
     async def look(self, host: Host) -> SignsOfLife:
         answers = await self.members.is_running(MemberMachine(name=host.hostname))
-        is_known = any(one.name.lower() == host.hostname for one in self.members.connection.remembered())
-        if not is_known and host.state is State.READY and host.ip is not None:
-            answers = bool(await self.running({host.hostname: str(host.ip)}))  # The cluster has removed it.
+        if not answers and host.state is State.READY and host.ip is not None:
+            answers = bool(await self.running({host.hostname: str(host.ip)}))
         power, driver = await self.power_of(host)
         return SignsOfLife(answers=answers, power=power, driver=driver)
 

@@ -68,11 +68,14 @@ class ClusterFiles:
     @property
     def storages(self) -> Mapping[str, StorageDefinition]:
         """Proxmox VE has `local` also without an entry."""
-        found = {"local": StorageDefinition(storage="local", type="dir", path="/var/lib/vz")}
+        found = {
+            "local": StorageDefinition(storage="local", type="dir", path="/var/lib/vz", content="backup")
+        }
         for _, one in _sections(self.read(STORAGE)):
             found[one.id] = StorageDefinition(
                 storage=one.id,
                 type=one.type,
+                content=one.options.get("content", "backup" if one.type == "pbs" else ""),
                 shared=one.type not in _LOCAL_TYPES or is_true(one.options.get("shared")),
                 vgname=one.options.get("vgname", ""),
                 pool=one.options.get("pool", ""),
@@ -83,7 +86,7 @@ class ClusterFiles:
     def held(self, path: str) -> list[str]:
         """The IDs of the sections in `HA`, `REPLICATION` or `STORAGE` that `for_last_node` switches off."""
         _, _, applies = _HOLDS[path]
-        return [one_line(one.id) for _, one in _sections(self.read(path)) if applies(one)]
+        return [_label(one, path) for _, one in _sections(self.read(path)) if applies(one)]
 
     def for_last_node(self, revoked: Collection[str]) -> Files:
         """`revoked` are more public SSH keys that must not open the new cluster, without type and comment."""
@@ -95,6 +98,10 @@ class ClusterFiles:
         old = {*revoked, *(f"root@{name}" for name in self.nodes)}
         kept = (line for line in self.read(KEYS).splitlines() if old.isdisjoint(line.split()))
         return files | {KEYS: Entry.of("".join(f"{line}\n" for line in kept))}
+
+
+def _label(section: Section, path: str) -> str:
+    return one_line(section.id + (f" (was {section.options.get('state', 'started')})" if path == HA else ""))
 
 
 def _is_enabled(section: Section) -> bool:

@@ -83,7 +83,7 @@ sed -n 's/: FAILED open or read$//p' "$d/../checked" >"$d/deleted"
         cut -c 2- | grep -vxFf "$d/../changed"
 } | grep -vE '^etc/(apt/sources\.list|default/grub$)' >"$d/packaged"
 find etc root -xdev -maxdepth 4 -type f ! -newer etc/machine-id | head -n 20000 >"$d/older"
-node="etc/pve/nodes/$(hostname)"
+node="etc/pve/nodes/$(hostname | cut -d . -f 1)"
 [ ! -d "$node" ] || must files find "$node" -ignore_readdir_race -maxdepth 1 -type f -printf '%s %p\0'
 
 case "$1" in running | restored)
@@ -118,7 +118,7 @@ case "$1" in running | sizes)
         grep -oE '[A-Za-z][A-Za-z0-9._-]*:[^, ]*(vm|base|subvol|basevol)-[0-9]+-[^, ]+' >"$d/guest-volumes"
     awk '/^[a-z]+:/ { id = $2; key = /^zfspool:/ ? "pool" : /^lvm/ ? "vgname" : /^(dir|btrfs):/ ? "path" : "" }
         key != "" && $1 == key { print id, $2 }' etc/pve/storage.cfg >"$d/storage-places"
-    awk -v node="$(hostname)" '$1 == "local:" { sub(/-.*/, "", $2); guest = $2 } $1 == "target" && $2 == node { print guest }' \
+    awk -v node="$(hostname | cut -d . -f 1)" '$1 == "local:" { sub(/-.*/, "", $2); guest = $2 } $1 == "target" && $2 == node { print guest }' \
         etc/pve/replication.cfg >"$d/replicas"
     ;;
 esac

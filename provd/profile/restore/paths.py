@@ -50,6 +50,7 @@ _PATTERNS: Mapping[Topic, str] = {
         | etc/network/(run|interfaces\.new) | etc/cron\.d/(vzdump|pveupdate) | etc/iproute2/.*/ifupdown2_.*
         | etc/apt/(auth\.conf\.d/(pve|ceph)\.conf|apt\.conf\.d/(76pve.*|01autoremove-kernels))
         | {_UNITS}(ceph|corosync-qdevice|proxmox-first-boot|provd-)[^/]*
+        | etc/systemd/system/[^/]+\.wants/provd\.service
         | etc/pve/nodes/[^/]+/(pve-ssl\..*|ssh_known_hosts|lrm_status.*|.*/.*) | etc/pve/(?!nodes/).*
         | root/(\.ssh/(authorized_keys|id_rsa|id_rsa\.pub)|\.rnd|\.forward|\.lesshst|\.wget-hsts)
         | usr/local/man

@@ -1,12 +1,14 @@
 """The health of the cluster, for the first page, `provd status` and the API."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from functools import partial
 from typing import TypedDict
 
 from quart import Blueprint
 
 from provd.domain.checks import Check, warning
 from provd.domain.hosts import Host, HostId
+from provd.domain.operations import Kind
 from provd.domain.text.wording import counted
 from provd.health import concerns, nodes
 from provd.health.concerns import Action, Concern, on_page
@@ -101,7 +103,7 @@ def _of_hosts(parts: Parts) -> Iterator[Concern]:
             message = f"Operation {operation.id} of {host.hostname} {_WAITS[attention]}."
             yield Concern(name=str(attention), message=message, action=action, host=host)
         elif operation is None and attention == "failed":
-            yield _failed(host)
+            yield _failed(host, parts.store.read(partial(operations.last_kind, host_id=host.id)))
         elif attention == "leftovers":
             message = f"An operation has left something to do on {host.hostname}."
             action = on_page(host, "See what is left", "leftovers", "#leftovers")
@@ -121,9 +123,12 @@ def _of_provd(parts: Parts) -> Iterator[Concern]:
         yield Concern(name="recovery", message=check.message, action=action, check=check)
 
 
-def _failed(host: Host) -> Concern:
+def _failed(host: Host, kind: Kind | None) -> Concern:
     message = f"The last operation of {host.hostname} did not finish."
     action = on_page(host, "See why", "show")
+    if kind is Kind.REPLACE and host.retry_until is None:
+        message = f"{host.hostname} is not back: its replacement did not finish."
+        action = on_page(host, "Replace…", "replace", "#replace", "Its page says why.")
     return Concern(name="failed", message=message, action=action, host=host, is_urgent=True)
 
 

@@ -12,7 +12,7 @@ from provd.domain.installation.products import Product
 from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.machines.power import PowerAction, WakeOnLan
-from provd.domain.operations import Operation
+from provd.domain.operations import Kind, Operation
 from provd.domain.text.wording import ending
 from provd.images.signed_loaders import GRUB
 from provd.installer.plan import plan_or_reason
@@ -176,6 +176,7 @@ def rebuild_dialog(parts: Parts, host: Host, preflight: View | None = None) -> d
         "verb": "Install" if host.state is State.REGISTERED and not is_member else "Rebuild",
         "preflight": preflight,
         "pinned": parts.store.read(lambda db: snapshots.pinned(db, host.id)),
+        "was_replaced": parts.store.read(lambda db: operations.last_kind(db, host.id)) is Kind.REPLACE,
         "needs_password": needs_password(parts, host),
         "takes_password": parts.passwords.is_asked_for and parts.cluster_access.joins(host),
         "must_confirm": parts.cluster_access.must_confirm(host)

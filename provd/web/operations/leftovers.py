@@ -10,6 +10,7 @@ from provd.domain.hosts import Host, HostId
 from provd.operations.kinds.repair import why_no_repair
 from provd.operations.leftovers import dismiss
 from provd.store import leftovers, operations
+from provd.store.cluster import maintenance
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 
@@ -25,16 +26,20 @@ class LeftoverList(TypedDict):
     """Empty while an operation runs on the host."""
     cannot_repair: str | None
     """Why a repair is not possible."""
+    in_maintenance: bool
+    """Then its end resolves what it has changed."""
 
 
 def leftovers_view(parts: Parts, host: Host) -> LeftoverList:
+    in_maintenance = parts.store.read(lambda db: maintenance.is_on(db, host.id))
     if busy := parts.store.read(lambda db: operations.busy(db, host)):
-        return {"leftovers": [], "cannot_repair": busy}
+        return {"leftovers": [], "cannot_repair": busy, "in_maintenance": in_maintenance}
     found = parts.store.read(lambda db: leftovers.of(db, host.id))
     return {
         "leftovers": [{"step": one.step, "message": one.message} for one in found],
         "cannot_repair": why_no_repair(parts.cluster_access, host, frozenset(one.step for one in found))
         or None,
+        "in_maintenance": in_maintenance,
     }
 
 

@@ -6,7 +6,7 @@ from typing import Any, TypedDict
 from provd.domain.activity import Activity
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
-from provd.domain.operations import BUILDS, TRAITS, Operation, Outcome
+from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome
 from provd.profile.restore import compare
 from provd.progress.failures import explain
 from provd.progress.timeline import MILESTONES
@@ -105,7 +105,7 @@ def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]
         f"{name} is marked as failed and boots from its local disk.",
         *(sentence.format(host=name) for sentence in MILESTONES[host.state].left),
         *effects,
-        f"After that you can rebuild {name}.",
+        f"After that you can {'replace' if operation.kind is Kind.REPLACE else 'rebuild'} {name}.",
     ]
 
 

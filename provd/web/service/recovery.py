@@ -12,6 +12,7 @@ from attrs import frozen
 from quart import Blueprint, Response, g, request
 
 from provd.domain.checks import CheckView, check_view
+from provd.domain.errors import ClusterFailed, Refused
 from provd.recovery.key import FILE_NAME, KeyText, key_file, new_recovery_key, parse_recovery_key
 from provd.recovery.nodes import DIRECTORY
 from provd.recovery.restore import RestoreRequest
@@ -172,7 +173,12 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @endpoint
     async def restore_from_copy(body: RestoreRequest) -> Accepted[RestoredView]:
         """Take over from the newest good copy on the nodes, or from the uploaded file."""
-        done = await recovery.restorer.restore(body, g.actor, partial(what_runs, parts))
+        try:
+            done = await recovery.restorer.restore(body, g.actor, partial(what_runs, parts))
+        except Refused:
+            with suppress(ClusterFailed):  # A new connection remains, and the former provd with it.
+                await recovery.search.look()
+            raise
         return Accepted(
             {
                 "recovered_at": timestamp(done.at),

@@ -141,7 +141,7 @@ async def test_the_configuration_comes_back_after_an_interrupted_restore(node, l
     if left:
         node.put(CONFIG, left)
     await node.run(commands.settle_command("lxc", 101))
-    assert node.read(CONFIG) == CONTAINER
+    assert node.read(CONFIG) == (left or "") + CONTAINER
 
 
 async def test_a_guest_that_has_changed_since_the_look_at_its_disks_is_not_restored(node):

@@ -321,3 +321,13 @@ async def test_what_the_files_set_comes_back_as_settings(unconnected, tmp_path):
     await world.call("PATCH", "/api/settings", {"settings": {"install.country": "de"}})
     [kept] = world.database.parent.glob(f"recovery-*/files{secret}")
     assert kept.read_text() == secret.read_text()
+
+
+async def test_a_wrong_key_does_not_hide_the_former_provd(protected):
+    world, _ = protected
+    await world.call("POST", f"{PATH}/copies")
+    await lose_provd(world)
+    await restore(world, new_recovery_key().reveal(), 422, login=login(world))
+    assert "copies of a former provd" in (await world.call("GET", PATH))["check"]["message"]
+    await world.call("DELETE", PATH)
+    assert "Another provd" in (await world.call("GET", PATH))["check"]["message"]

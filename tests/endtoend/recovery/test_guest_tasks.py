@@ -142,7 +142,8 @@ async def test_after_the_replacement_each_guest_has_its_action(tmp_path):
         assert any("mp0 is empty" in line for line in await world.messages(restore))
         listed = await provd("host", "guests", "pve3", config=world.lab.configuration)
         assert "without the data of mp0.\n  provd host guests pve3 --start 102" in listed.out
-        assert (await order(world, 102, "start"))["outcome"] == "done"
+        assert "without the data of mp0" in (await order(world, 102, "start"))["cause"]
+        assert (await order(world, 102, "start", without=["mp0"]))["outcome"] == "done"
 
         assert (await order(world, 103, "replica", word=False))["outcome"] == "done"
         cluster = world.cluster.read()
@@ -178,3 +179,23 @@ async def test_a_removal_is_checked_first_and_names_what_provd_forgets(tmp_path)
         assert done.status == 0
         assert "deletes its snapshots" in done.err
         assert "need attention: 100, 101" in done.err
+
+
+async def test_a_half_restored_guest_does_not_start(tmp_path):
+    async with dead_member(tmp_path) as (world, machine, _):
+        await actions(world)
+        await world.power_on_member(machine)
+        await actions(world)
+        with world.cluster.edit() as state:
+            lost, state.guests[2].lost = state.guests[2].lost, []
+        file = world.cluster.pve / "nodes/pve3/lxc/102.conf"
+        file.rename(file.with_name("102.conf.before-restore"))
+        file.write_text("lock: create\n")
+        refused = await order(world, 102, "restore", start=True, without=["mp0"])
+        assert "local-lvm:vm-102-disk-0 and local-lvm:vm-102-disk-1 may be half written" in refused["cause"]
+        assert (guest(world, 102).status, (await actions(world))[102]) == ("stopped", [])
+
+        with world.cluster.edit() as state:
+            state.guests[2].lost = lost
+        assert (await actions(world))[102] == ["restore"]
+        assert (await order(world, 102, "restore", start=True, without=["mp0"]))["outcome"] == "done"

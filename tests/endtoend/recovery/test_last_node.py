@@ -63,7 +63,20 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
     old_corosync_key = (world.cluster.directory / "authkey").read_bytes()
     assert not (await world.call("POST", f"{path}/replace?dry_run=true", WORD))["last_node"]
 
+    world.set_faults(peer_down=["pve2"])
+    plan = await world.call("POST", f"{path}/replace?dry_run=true", WORD)
+    assert (blockers(plan), plan["overridable"]) == ({"old system"}, False)
+    world.set_faults(peer_down=[])
+
     await destroy(world, old)
+    typo = await provd("host", "replace", "pve2", "--restore-guest", "110", "--dry-run", config=config)
+    assert (typo.status, "no guest 110" in typo.err) == (2, True)
+    cancelled = await world.call("POST", f"{path}/replace", WORD, expect=202)
+    await world.until(host, "pxe_ready")
+    await world.call("POST", f"/api/operations/{cancelled['id']}/cancel")
+    await world.until_over(cancelled)
+    first, *_ = (await world.call("GET", "/api/health"))["attention"]
+    assert first["action"]["command"] == "provd host replace pve2"
     plan = await world.call("POST", f"{path}/replace?dry_run=true", {"force": ["last node"]})
     assert (plan["last_node"], blockers(plan), plan["overridable"]) == (True, {"last node"}, False)
     assert [(one["vmid"], one["fate"], one["restorable"]) for one in plan["guests"]] == [
