@@ -75,9 +75,8 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
     for report in troubled:
         if report.host is None or report.host.state is not State.FAILED:
             yield _of_node(report)
-    if any(not one.reading.quorate for one in reports) and any(
-        one.health.status is Status.OFFLINE for one in reports
-    ):
+    away = {one.health.status for one in reports if one.reading.contact is not Contact.ONLINE}
+    if any(not one.reading.quorate for one in reports) and away & {Status.OFFLINE, Status.MAINTENANCE}:
         message = "The cluster has no quorum: no guest can start, and its configuration is read-only."
         yield Concern(name="quorum", message=message, action=CHECK_CLUSTER, is_urgent=True)
     for report in reports:
@@ -87,6 +86,11 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
             message = f"provd cannot save the settings of {report.name}: {attempt.error}."
             action = on_page(host, "Show the snapshots", "snapshots --take", "#snapshots")
             yield Concern(name="snapshots", message=message, action=action, host=host)
+
+
+def outdated(reason: str) -> Concern:
+    message = f"A node has changed, but provd cannot save that, so the health here is outdated: {reason}."
+    return Concern(name="outdated", message=message, action=CHECK_CLUSTER, is_urgent=True)
 
 
 def _of_node(report: NodeReport) -> Concern:

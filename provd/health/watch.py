@@ -14,7 +14,7 @@ from provd.cluster.ssh import certificate
 from provd.cluster.ssh.member_keys import reported_keys
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.errors import ClusterFailed, SshFailed, StoreError
 from provd.domain.health import Contact, Reading, Status, health_of
 from provd.domain.hosts import Host
 from provd.domain.text.wording import duration
@@ -47,6 +47,8 @@ class NodeWatch:
     _looking: trio.Lock = field(init=False, factory=trio.Lock)
     _pool_failures: set[str] = field(init=False, factory=set)
     """The nodes whose pools could not be read last time."""
+    unsaved: list[str] = field(init=False, factory=list)
+    """Why the last look could not be saved, if it could not. The stored health is outdated then."""
 
     async def serve(self) -> None:
         """Until cancelled. After an operation it looks at once, because its node may be back."""
@@ -95,9 +97,14 @@ class NodeWatch:
                 found = await poll(self.connection)
             known = [one.name.lower() for one in self.connection.listed_last()]
             decide = partial(_after_poll, found=found, known=known, excused=excused, at=now())
-            if read(decide)[0] == read(node_readings.everyone):
-                return False  # Each write is an fsync.
-            notes = await self.fleet.change(lambda change: _write(change, *decide(change.db)))
+            notes = []
+            try:
+                if read(decide)[0] != read(node_readings.everyone):  # Each write is an fsync.
+                    notes = await self.fleet.change(lambda change: _write(change, *decide(change.db)))
+            except StoreError as exc:
+                self.unsaved[:] = [str(exc)]
+                return False
+            self.unsaved.clear()
             return any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
 
     async def _accept_certificate(self, member: RememberedMember) -> bool:

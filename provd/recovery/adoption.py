@@ -41,6 +41,7 @@ class Adoption:
     unpacked: Path
     summary: Summary
     source: str
+    is_from_file: bool
     skipped: list[str]
     contact: RememberedMember | None
     """A member that the operator has just verified, if provd is not connected."""
@@ -144,6 +145,11 @@ class Adoption:
         kept, files = swap.kept_dir(config.paths.state_dir, self.at), ImageFiles(config.paths.images_dir)
         if missing := [one.name for one in images.everything(db) if files.problem(one)]:
             yield f"Images are not in a copy. Download or import these again: {', '.join(missing)}"
+        if self.is_from_file:
+            yield (
+                "Copies on the nodes can be newer than this file. They stay until you run "
+                "`provd recovery others --remove --with-copies`"
+            )
         if not config.network_confirmed:
             yield "Network boot is off until you confirm this machine's network on the page Settings"
         if manifest["address"] and not has_cluster and created_cluster.get(db) is None:
@@ -163,6 +169,8 @@ class Adoption:
 
     def _record(self, db: Db, sealed_former: bytes | None, notes: list[str]) -> None:
         recovery.forget_places(db)
+        if self.is_from_file:  # New copies would replace the existing ones, which can be newer than the file.
+            recovery.update(db, lineage=secrets.token_hex(8))
         recovery.update(
             db,
             sealed_former=sealed_former,

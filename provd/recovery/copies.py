@@ -15,6 +15,7 @@ from provd.cluster.connection import ClusterConnection
 from provd.cluster.status.survey import read_guests
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, StoreError
+from provd.domain.health import Contact
 from provd.domain.text.wording import listed
 from provd.recovery import directory, nodes, swap
 from provd.recovery.contents import Contents
@@ -22,6 +23,7 @@ from provd.recovery.copy_file import file_name, owner_of
 from provd.recovery.key import CopyKey
 from provd.recovery.lockout import MESSAGE, Lockout
 from provd.recovery.survival import OFFLINE, overdue
+from provd.store.cluster import node_readings
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
 from provd.store.recovery import recovery
@@ -84,6 +86,9 @@ class Copies:
         """Without nodes that have left. provd's own guest may have moved since the last copy."""
         found = self.fleet.store.read_cached(recovery.places)
         members, guest = self.members, self.connection.own_guest.last
+        readings = self.fleet.store.read_cached(node_readings.everyone)
+        away = {name for name, one in readings.items() if one.contact in (Contact.OFFLINE, Contact.SILENT)}
+        found = [evolve(one, problem=OFFLINE) if one.name.lower() in away else one for one in found]
         return [
             evolve(one, is_elsewhere=False) if guest is not None and guest.node == one.name else one
             for one in found
@@ -129,7 +134,7 @@ class Copies:
             await nodes.remove_copies(session, [one for one in names if owner_of(one) == self.owner])
 
         async with self.lock:
-            holders = self._holders
+            holders = self.members if self.state.named_at is not None else []  # Also with a former key.
             await self.fleet.change(write, deletes_secrets=True)
             return (await nodes.on_each(self.admin.open_node, holders, remove))[1]
 

@@ -22,6 +22,8 @@ from provd.store.cluster.members import RememberedMember
 from provd.store.database import now
 from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME
 
+A_FILE = "a file"
+
 
 @frozen(kw_only=True)
 class RestoreRequest:
@@ -46,7 +48,7 @@ class Restored:
 @frozen(kw_only=True)
 class _Found:
     file: Path
-    source: str = "a file"
+    source: str = A_FILE
     skipped: list[str] = field(factory=list)
     cluster: str = ""
     """The one that provd has reached."""
@@ -144,6 +146,7 @@ class Restorer:
             unpacked=directory,
             summary=summary,
             source=found.source,
+            is_from_file=found.source == A_FILE,
             skipped=found.skipped,
             contact=found.contact,
             at=now(),

@@ -14,7 +14,7 @@ from provd.cluster.replace import commands, remains
 from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.fates import GONE, GuestFate
+from provd.domain.cluster.fates import GuestFate, Place
 from provd.domain.cluster.guest_tasks import GuestAction, GuestOrder
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.text.untrusted_json import one_line
@@ -138,7 +138,8 @@ class _Order:
             raise ClusterFailed(busy)
         await self._require_needs(look.stored, replica.node, guest.replica_lacks)
         await self._disable_in_ha(look)
-        if any(one.place not in GONE for one in guest.volumes if one.key in replica.holds):
+        # A system disk survives if only the power supply has died.
+        if any(one.place is not Place.ABSENT for one in guest.volumes if one.key in replica.holds):
             await self._disable_replication(look, f"so that it does not overwrite newer data on {guest.node}")
         await self._require_free(look)
         await self._set_came_without(guest.replica_lacks)

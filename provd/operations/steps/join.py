@@ -36,7 +36,9 @@ machine before."""
 HOST_SECONDS = 10.0
 """Time limit for undoing something on the host. To undo a join takes 3 s."""
 
-_MAY_HAVE_CLUSTER = "{host} may already have the cluster's configuration, and keeps it"
+_MAY_HAVE_CLUSTER = (
+    "{host} may already have the cluster's configuration. To go on, switch it off and replace it again"
+)
 
 
 async def _confirm(context: Context) -> str:

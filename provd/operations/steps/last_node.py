@@ -14,6 +14,7 @@ from provd.cluster.ssh import certificate
 from provd.cluster.ssh.host import HostSsh
 from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
+from provd.domain.cluster.recognition import MemberMachine
 from provd.domain.cluster.revival import Revival
 from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed
 from provd.domain.hosts import IPAddress
@@ -69,6 +70,7 @@ class LastNode:
         if held := " ".join(held_back(saved)):
             await context.owe(HELD_BACK, held)
         await require_others_off(context, self.revival)
+        await _require_old_system_off(context)
         await self._write(context, saved, revoked, links or (ssh.address,))
         member = RememberedMember(
             name=context.node,
@@ -123,20 +125,33 @@ class LastNode:
         services, reported, pauses = context.services, "", Pauses(POLL_SECONDS)
         has_issued = False
         while True:
+            has_certificate = False
             try:
                 await check_certificate(member.address, services.access.section.api_port, member.fingerprint)
+                has_certificate = True
                 if not has_issued and not await _accepts_token(context, member):
                     await ssh.run(context, services.own_token.issue)
                     has_issued = True
                 problem = membership_problem(await services.admin.cluster(None), context.node, ssh.address)
             except ClusterFailed as exc:
-                problem = str(exc)
+                problem = str(exc) if has_certificate else "pveproxy does not answer with its new certificate"
             if problem is None:
                 return
             if problem != reported:
                 await context.report(Event.JOIN_UNVERIFIED, f"the cluster is not ready yet: {problem}")
                 reported = problem
             await pauses.wait()
+
+
+async def _require_old_system_off(context: Context) -> None:
+    """The old machine has the address of the new one, so only the certificate tells them apart."""
+    machines = context.services.old_machines.members
+    own = certificate.parse_fingerprint(await context.run(certificate.COMMAND))
+    is_own = any(one.fingerprint == own for one in machines.connection.remembered())
+    if not is_own and await machines.is_running(MemberMachine(name=context.node)):
+        raise JoinFailed(
+            f"The old system of {context.node} runs again.", advice=["Switch it off, and retry."]
+        )
 
 
 async def _accepts_token(context: Context, member: RememberedMember) -> bool:

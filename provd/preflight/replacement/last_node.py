@@ -37,16 +37,19 @@ class LastNode:
     """The other nodes that answer."""
     powered: Sequence[str]
     """Those that a power driver reports as on."""
+    passed_over: str = ""
+    """Why the newest configuration is not used, as a sentence."""
 
 
 async def read_last_node(
     old_system: OldSystem, machines: OldMachines, host: Host, wanted: int | None
 ) -> LastNode | None:
     """With the /etc/pve of the snapshot `wanted`, else the newest of any node. None: none can be read."""
-    read = old_system.store.read
+    read, passed_over = old_system.store.read, ""
     for saved_at, snapshot in read(lambda db: _candidates(db, wanted)):
         files = await open_cluster_files(old_system, snapshot)
         if files is None or host.hostname not in map(str.lower, files.nodes):
+            passed_over = passed_over or _why_not(snapshot, files, host)
             continue
         known = {one.hostname: one for one in read(hosts.everyone)}
         others = [
@@ -61,8 +64,15 @@ async def read_last_node(
             revival=Revival(cluster=files.name, snapshot_id=snapshot.id, others=addresses),
             running=await machines.running(addresses),
             powered=[one.hostname for one in others if (await machines.power_of(one))[0] is PowerState.ON],
+            passed_over=passed_over,
         )
     return None
+
+
+def _why_not(snapshot: Snapshot, files: ClusterFiles | None, host: Host) -> str:
+    if files is None:
+        return f"The newer snapshot {snapshot.id} has none that can be read."
+    return f"A newer one is of a cluster without {host.hostname}: replace {listed(files.nodes)} first."
 
 
 async def open_cluster_files(old_system: OldSystem, snapshot: Snapshot) -> ClusterFiles | None:
@@ -126,6 +136,9 @@ def others_are_off(last: LastNode, name: str, *, has_word: bool) -> Check:
 def configuration(last: LastNode, at: datetime) -> Check:
     age = duration(max(0, (at - last.saved_at).total_seconds()))
     message = f"The cluster gets its configuration of {age} ago: guests, storages, users, jobs and firewall."
+    if last.passed_over:
+        advice = "If you override this check, all later changes are lost, such as new guests."
+        return blocked("cluster configuration", f"{message} {last.passed_over}", advice=advice)
     if held := " ".join(held_back(last.files)):
         return warning("cluster configuration", f"{message} {held}", advice="The host's page reminds you.")
     return ok("cluster configuration", message, f"from snapshot {last.revival.snapshot_id}")

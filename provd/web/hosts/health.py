@@ -74,6 +74,7 @@ def cluster_health_view(parts: Parts) -> ClusterHealthView:
 
 def concerns_of(parts: Parts) -> list[Concern]:
     found = [
+        *map(concerns.outdated, parts.node_watch.unsaved),
         *concerns.of_nodes(parts.store.read_cached(nodes.reports).values()),
         *_of_hosts(parts),
         *_of_provd(parts),

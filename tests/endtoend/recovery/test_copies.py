@@ -256,7 +256,10 @@ async def test_without_a_key_it_removes_only_what_the_owner_names(protected):
     await connect(world)
     former = copies_on(world, "pve1")
     assert "former provd" in (await world.call("GET", PATH))["check"]["message"]
-    await turn_on(world)
+    key = await world.call("POST", f"{PATH}/key")
+    assert (
+        "Another provd" in (await world.call("PUT", PATH, {"recovery_key": key["file"]}))["check"]["message"]
+    )
     assert await world.call("DELETE", f"{PATH}/others") == {"left": []}
     assert (len(provd_access(world)), before & provd_access(world)) == (3, set())
     assert await world.call("DELETE", PATH) == {"left": []}
@@ -331,3 +334,30 @@ async def test_a_wrong_key_does_not_hide_the_former_provd(protected):
     assert "copies of a former provd" in (await world.call("GET", PATH))["check"]["message"]
     await world.call("DELETE", PATH)
     assert "Another provd" in (await world.call("GET", PATH))["check"]["message"]
+
+
+async def test_copies_that_are_newer_than_a_file_stay(protected, tmp_path):
+    world, key = protected
+    config, file = world.lab.configuration, tmp_path / "provd.copy"
+    assert (await provd("recovery", "download", str(file), config=config)).status == 0
+    await world.call("POST", f"{PATH}/copies")
+    newer = copies_on(world, "pve1")[-1]
+    await lose_provd(world)
+    (tmp_path / "key").write_text(key)
+    options = ["--key-file", str(tmp_path / "key"), "--file", str(file)]
+    assert (await provd("recovery", "restore", *options, config=config)).status == 0
+    await until(world, lambda now: not now["handover_owed"])
+    for _ in range(4):
+        await world.call("POST", f"{PATH}/copies")
+    assert newer in copies_on(world, "pve1")
+
+
+async def test_a_copy_on_a_dead_node_does_not_count_and_is_not_forgotten(protected):
+    world, _ = protected
+    for name in ("pve1", "pve2"):
+        await world.member_down(name)
+    await world.call("POST", "/api/cluster")
+    assert "no other machine" in (await world.call("GET", PATH))["check"]["message"]
+    key = await world.call("POST", f"{PATH}/key")
+    await world.call("PUT", PATH, {"recovery_key": key["file"]})
+    assert len((await world.call("DELETE", PATH))["left"]) == 2

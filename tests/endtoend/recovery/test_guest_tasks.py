@@ -199,3 +199,26 @@ async def test_a_half_restored_guest_does_not_start(tmp_path):
             state.guests[2].lost = lost
         assert (await actions(world))[102] == ["restore"]
         assert (await order(world, 102, "restore", start=True, without=["mp0"]))["outcome"] == "done"
+
+
+async def test_replication_does_not_overwrite_a_system_disk_that_may_have_survived(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], _):
+        findmnt = machine.root / "usr/local/bin/findmnt"
+        head, _, rest = findmnt.read_text().partition("\n")
+        findmnt.unlink()
+        findmnt.write_text(
+            f'{head}\ncase "$*" in *TARGET,SOURCE) echo "/ rpool/ROOT/pve-1"; exit;; esac\n{rest}'
+        )
+        findmnt.chmod(0o755)
+        with world.cluster.edit() as state:
+            state.storages.append(Storage(storage="local-zfs", type="zfspool"))
+            state.guests.append(Guest(vmid=103, node="pve3", config={"scsi0": "local-zfs:vm-103-disk-0"}))
+            state.guests[0].status = "stopped"
+            state.guests[0].replicas = {"pve2": {"local-zfs:vm-103-disk-0": time.time() - 86400}}
+            state.replication.append(ReplicationJob(id="103-0", guest=103, source="pve3", target="pve2"))
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await world.power_off(machine)
+        [task] = (await world.call("POST", f"{PATH}/check"))["guests"]
+        assert "old system disk" in task["message"]
+        assert (await order(world, 103, "replica"))["outcome"] == "done"
+        assert world.cluster.read().replication[0].disable

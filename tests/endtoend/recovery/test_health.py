@@ -1,7 +1,9 @@
 """The first page, the commands, the API, the metrics and the notifications agree on the health of a node."""
 
 import json
+import resource
 from datetime import timedelta
+from functools import partial
 
 import pytest
 
@@ -147,3 +149,22 @@ async def test_a_single_node_confirms_its_new_certificate_over_ssh(tmp_path):
         assert (await health(world))[0]["pve2"]["status"] == "well"
         [member] = (await world.call("GET", "/api/cluster"))["members"]
         assert member["fingerprint"] == world.cluster.fingerprint("pve2")
+
+
+async def test_a_death_that_cannot_be_saved_is_not_hidden(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], _):
+        await health(world)
+        resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (1, -1))
+        await world.power_off(machine)
+        await world.when(partial(health, world, look=False), lambda found: "outdated" in found[1])
+        resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (-1, -1))
+        found = await world.when(partial(health, world, look=False), lambda now: "outdated" not in now[1])
+        assert found[0]["pve3"]["status"] == "offline"
+
+
+async def test_a_maintenance_does_not_excuse_a_lost_quorum(tmp_path):
+    async with cluster_with(tmp_path, 3, members=1) as (world, [machine], _):
+        await run(world, "/api/hosts/1/maintenance")
+        await world.power_off(machine)
+        nodes, attention = await health(world)
+        assert (nodes["pve3"]["status"], "quorum" in attention) == ("maintenance", True)

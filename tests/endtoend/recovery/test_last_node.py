@@ -141,6 +141,21 @@ async def test_the_other_nodes_are_replaced_as_usual_afterwards(tmp_path):
         assert [one.vmid for one in state.guests if one.lost] == [102]
 
 
+async def test_an_older_configuration_needs_consent(tmp_path):
+    async with cluster_of(tmp_path, 2, 3) as (world, machines, hosts):
+        paths = [f"/api/hosts/{host['id']}" for host in hosts]
+        for path in paths:
+            await world.call("POST", f"{path}/snapshots")
+        for machine in machines:
+            await destroy(world, machine)
+        first = await world.call("POST", f"{paths[0]}/replace", WORD, expect=202)
+        await install(world, hosts[0], machines[0], first)
+        await world.call("POST", f"{paths[0]}/snapshots")
+        await destroy(world, machines[0])
+        refused = await world.call("POST", f"{paths[1]}/replace", WORD, expect=409)
+        assert "replace pve2 first" in refused["detail"]
+
+
 async def test_a_node_that_answers_keeps_the_configuration_from_being_written(tmp_path):
     """Before the start, and if it comes back during the installation."""
     async with cluster_with(tmp_path, 2, members=1) as (world, [machine], [host]):
