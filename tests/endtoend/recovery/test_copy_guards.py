@@ -1,0 +1,83 @@
+"""A copy counts only after it was read back, and a takeover only after it was verified."""
+
+import io
+from datetime import UTC, datetime
+
+import trio
+
+from deploy.lab.machine.root_directory import write_file
+from endtoend.cluster.test_connect import connect, hosts_of, unconnected
+from endtoend.recovery.faulty_programs import faulty, held
+from endtoend.recovery.test_copies import PATH, copies_on, lose_provd, protected, restore, until
+from provd.domain.text.secrets import Secret
+from provd.recovery.copy_file import Summary, write_copy
+from provd.recovery.key import new_recovery_key, parse_recovery_key
+
+__all__ = ["protected", "unconnected"]
+
+
+async def test_a_node_does_not_keep_a_copy_that_its_disk_has_damaged(protected):
+    world, _ = protected
+    before = copies_on(world, "pve2")
+    with faulty(world.members["pve2"].root, "cat", '""', "printf damage"):
+        places = (await world.call("POST", f"{PATH}/copies"))["places"]
+    problems = {one["name"]: one["problem"] for one in places}
+    assert (problems["pve1"], "differs when it is read back" in problems["pve2"]) == ("", True)
+    assert copies_on(world, "pve2") == before
+
+
+async def test_a_recovery_refuses_the_copy_of_another_cluster(protected):
+    world, key = protected
+    copy, summary = io.BytesIO(), Summary(taken_at=datetime.now(UTC), cluster="other", ssh_key=b"")
+    write_copy(copy, parse_recovery_key(Secret(key)), summary, {})
+    headers = {"Upload-Offset": "0", "Content-Type": "application/octet-stream"}
+    assert (await world.client.patch(f"{PATH}/upload", content=copy.getvalue(), headers=headers)).is_success
+    refused = await restore(world, key, 409, uploaded=True, replace=True)
+    assert "is for the cluster other, but provd has reached" in refused["detail"]
+
+
+async def test_a_recovery_does_not_interrupt_an_operation(protected):
+    world, key = protected
+    spare = (await hosts_of(world))["spare"]
+
+    async def refused(key):
+        assert (
+            "has to wait for the end of inspection"
+            in (await restore(world, key, 409, replace=True))["detail"]
+        )
+
+    roots = [one.root for one in world.members.values()]
+    async with trio.open_nursery() as nursery, held(roots, "cat", "*.copy") as fetching:
+        nursery.start_soon(refused, key)
+        await fetching()
+        await world.call("POST", f"/api/hosts/{spare['id']}/inspect", expect=202)
+    await refused(new_recovery_key().reveal())  # It does not even look for a copy with this key.
+    assert (await world.call("GET", PATH))["recovered_at"] is None
+
+
+async def obstacle(world):
+    """Why the former provd is not locked out yet."""
+    now = await until(world, lambda now: not now["handover_owed"] or "accepts" in now["check"]["evidence"])
+    assert now["handover_owed"]
+    return now["check"]["evidence"]
+
+
+async def test_a_takeover_is_not_done_while_a_member_accepts_the_former_key(protected):
+    world, key = protected
+    [former] = [line for line in world.cluster.authorized_keys() if "provd" in line]
+    write_file(world.members["pve2"].root / "root/.ssh/authorized_keys2", f"{former}\n", 0o600)
+    await lose_provd(world)
+    await connect(world)
+    await restore(world, key)
+    assert "pve2 still accepts the SSH key of the former provd" in await obstacle(world)
+
+
+async def test_a_takeover_is_not_done_while_the_cluster_accepts_the_former_token(protected):
+    world, key = protected
+    [former] = world.cluster.read().tokens
+    await lose_provd(world)
+    await connect(world)
+    # It lists no user, and removes no token.
+    with faulty(world.members["pve1"].root, "pveum", '"user list"*|"user token remove"*', "echo []; exit"):
+        await restore(world, key)
+        assert f"still accepts the API token {former}" in await obstacle(world)

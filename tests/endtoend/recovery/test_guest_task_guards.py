@@ -1,0 +1,91 @@
+"""A guest task looks again before it moves a guest, and does not trust a command that reports success."""
+
+import time
+
+from deploy.lab.cluster.state import HaResource
+from endtoend.cluster.test_members import cluster_with
+from endtoend.recovery.faulty_programs import faulty, held
+from endtoend.recovery.test_guest_tasks import PATH, actions, add_guests, dead_member, guest, order
+from endtoend.updates.small_clusters import in_daemon, run
+from provd.operations.guest_tasks import actions as guest_actions
+
+
+async def begin_replica(world, vmid):
+    body = {"guests": [{"vmid": vmid, "action": "replica"}], "old_system_is_off": True}
+    return await world.call("POST", PATH, body, expect=202)
+
+
+async def test_a_guest_stays_if_its_node_returns_just_before_the_move(tmp_path):
+    async with dead_member(tmp_path) as (world, machine, _):
+        await actions(world)
+        async with held([one.root for one in world.members.values()], "pvesr", "disable*") as disabling:
+            operation = await begin_replica(world, 103)
+            await disabling()
+            await world.power_on_member(machine)
+        assert "pve3 is online in the cluster" in (await world.until_over(operation))["cause"]
+        assert (world.cluster.pve / "nodes/pve3/qemu-server/103.conf").exists()
+
+
+async def test_a_member_that_is_busy_or_in_maintenance_takes_no_guest(tmp_path):
+    async with cluster_with(tmp_path, 3, 2, members=1) as (world, [dead, target], _):
+        await run(world, "/api/hosts/2/maintenance")
+        add_guests(world.cluster)
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await world.power_off(dead)
+        await actions(world)
+        assert "pve2 is in maintenance" in (await order(world, 103, "replica"))["cause"]
+
+        await world.until_over(await world.call("DELETE", "/api/hosts/2/maintenance", expect=202))
+        with world.cluster.edit() as state:
+            state.guests[2].node = "pve2"
+        await world.power_off(target)
+        await world.call("POST", "/api/hosts/2/guests/check")
+        await world.power_on_member(target)
+        await world.call("POST", "/api/hosts/2/guests/check")
+        async with held([target.root], "pct", "restore*") as restoring:
+            body = {"guests": [{"vmid": 102, "action": "restore"}]}
+            await world.call("POST", "/api/hosts/2/guests", body, expect=202)
+            await restoring()
+            assert "pve2 is busy" in (await order(world, 103, "replica"))["cause"]
+        assert guest(world, 103).node == "pve3"
+
+
+async def test_a_move_counts_only_if_the_guest_is_complete_on_the_other_member(tmp_path):
+    async with dead_member(tmp_path) as (world, _, _):
+        await actions(world)
+        root = world.members["pve2"].root
+        with faulty(root, "mv", "*/103.conf", "exit 0"):
+            assert "not complete on pve2" in (await order(world, 103, "replica"))["cause"]
+
+        async with held([root], "mv", "*/103.conf") as moving:
+            operation = await begin_replica(world, 103)
+            await moving()
+            with world.cluster.edit() as state:
+                state.guests[3].replicas = {"pve2": {}}
+        assert "not complete on pve2" in (await world.until_over(operation))["cause"]
+        assert guest(world, 103).status == "stopped"
+
+
+async def test_a_restore_and_a_start_count_only_if_they_had_their_effect(tmp_path, monkeypatch):
+    in_daemon(monkeypatch, guest_actions, HA_SECONDS=3.0)
+    async with dead_member(tmp_path) as (world, machine, _):
+        await actions(world)
+        await world.power_on_member(machine)
+        with world.cluster.edit() as state:
+            state.storages[-1].backups["nas:backup/vzdump-qemu-103-2026_01_01-03_00_00.vma"] = time.time()
+        await actions(world)
+        file = '"$PROVD_ROOT/etc/pve/nodes/pve3/lxc/102.conf"'
+        without_disks = f"cp {file}.before-restore {file}; exit"
+        still_locked = f'"$real" "$@"; echo "lock: create" >>{file}; exit'
+        for script in (without_disks, still_locked):
+            with faulty(machine.root, "pct", "restore*", script):
+                assert "still missing after the restore" in (await order(world, 102, "restore"))["cause"]
+
+        with faulty(machine.root, "qm", "start*", "exit 0"):
+            assert "does not run after its start" in (await order(world, 103, "restore", start=True))["cause"]
+
+        with world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:103", node="pve3", state="stopped"))
+        with faulty(machine.root, "qm", "status*", "echo status: stopped; exit"):
+            assert "HA has not started it" in (await order(world, 103, "start"))["cause"]
+        assert 103 in {one["vmid"] for one in (await world.call("GET", PATH))["guests"]}
