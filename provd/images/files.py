@@ -48,7 +48,7 @@ KEPT_SECONDS = 24 * 3600.0
 PATIENCE_SECONDS = 0.2
 """Tolerates other processes that only check the lock."""
 
-IMPORT_AGAIN = "Import the same ISO again with `provd image import FILE.iso`, or on the page Images."
+IMPORT_AGAIN = "Download or import the same ISO again: on the page Images, or with `provd image`."
 
 IMPORT, TRASH = ".import-", ".trash-"
 TOOLS = "tools"

@@ -11,7 +11,7 @@ flock 9
 [ -e "$pve/pve-root-ca.pem" ] || fail "/etc/pve is not mounted"
 [ "$(cut -d . -f 1 "$r/etc/hostname")" = "$node" ] || fail "its host name is not $node, so it would have no guests"
 if [ ! -e "$mark" ]; then
-    [ ! -e "$pve/corosync.conf" ] && [ ! -e "$r/etc/corosync/authkey" ] || fail "it is in a cluster already"
+    if [ -e "$pve/corosync.conf" ] || [ -e "$r/etc/corosync/authkey" ]; then fail "it is in a cluster already"; fi
     for guest in "$pve"/nodes/*/qemu-server/*.conf "$pve"/nodes/*/lxc/*.conf; do
         [ ! -e "$guest" ] || fail "it has guests already"
     done

@@ -15,7 +15,7 @@ from provd.domain.checks import CheckView, check_view
 from provd.domain.errors import ClusterFailed, Refused
 from provd.recovery.key import FILE_NAME, KeyText, key_file, new_recovery_key, parse_recovery_key
 from provd.recovery.nodes import DIRECTORY
-from provd.recovery.restore import RestoreRequest
+from provd.recovery.restore import Restored, RestoreRequest
 from provd.store.database import timestamp
 from provd.store.recovery.recovery import Kind
 from provd.system.own_machine import is_own
@@ -173,12 +173,15 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @endpoint
     async def restore_from_copy(body: RestoreRequest) -> Accepted[RestoredView]:
         """Take over from the newest good copy on the nodes, or from the uploaded file."""
+        done: Restored | Refused
         try:
             done = await recovery.restorer.restore(body, g.actor, partial(what_runs, parts))
-        except Refused:
+        except Refused as exc:
+            done = exc
+        if isinstance(done, Refused):
             with suppress(ClusterFailed):  # A new connection remains, and the former provd with it.
                 await recovery.search.look()
-            raise
+            raise done
         return Accepted(
             {
                 "recovered_at": timestamp(done.at),

@@ -19,7 +19,7 @@ async def test_status(parts: Parts) -> None:
     found = await (await get(parts, "/api/status")).get_json()
     assert found["version"] == __version__
     assert found["uptime_seconds"] >= 0
-    assert [check["name"] for check in found["problems"]] == ["Machines"]
+    assert [check["name"] for check in found["problems"]] == ["Recovery", "Machines"]
     assert found["result"] == "warning"
     assert found["hosts"] == dict.fromkeys(State, 0)
     assert found["operations"] == []
@@ -46,4 +46,10 @@ async def test_health(parts: Parts) -> None:
     parts.store.path.rename(parts.store.path.with_name("moved.db"))
     parts.store.path.touch()
     found = await (await get(parts, "/api/status")).get_json()
-    assert [check["name"] for check in found["problems"]] == ["Database", "Clock", "Public URL", "Machines"]
+    assert [check["name"] for check in found["problems"]] == [
+        "Database",
+        "Clock",
+        "Recovery",
+        "Public URL",
+        "Machines",
+    ]
