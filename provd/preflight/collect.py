@@ -34,7 +34,7 @@ from provd.preflight.restoration import RestorationReader
 from provd.preflight.strangers import Strangers
 from provd.profile.apply import HostProfiles
 from provd.store import hosts, images, operations
-from provd.store.cluster import members
+from provd.store.cluster import members, snapshots
 from provd.store.database import Db, Store, now
 from provd.store.images import Image
 from provd.store.machines import hardware
@@ -225,6 +225,7 @@ class Preflight:
 
     async def _find_stranger(self, facts: Facts, lookup: Lookup) -> str:
         is_known = facts.host.ip is not None or facts.member is not None or lookup.found is not None
+        is_known = is_known or self._store.read(lambda db: snapshots.latest(db, facts.host.id)) is not None
         if self._strangers is None or is_known:
             return ""
         known = {str(address) for other in facts.others for address in other.addresses}

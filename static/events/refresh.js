@@ -25,9 +25,21 @@ const READERS = { open: "dialog, details", value: "input:not([type=checkbox], [t
 const isReaders = (name, element) => READERS[name] !== undefined && element.matches(READERS[name])
   && (name === "open" || !element.closest("dialog:not([open])"));
 
+// A form stays as it is while it is sent, and catches up afterwards.
+const sent = new MutationObserver(() => {
+  etag = "";
+  refresh();
+});
+
+function isBusy(element) {
+  if (!element.matches("form[aria-busy=true]")) return false;
+  if (main.contains(element)) sent.observe(element, { attributeFilter: ["aria-busy"] });
+  return true;
+}
+
 const MORPH = {
   callbacks: {
-    beforeNodeMorphed: (old) => !(old instanceof Element && old.matches("[data-keep], form[aria-busy=true]")),
+    beforeNodeMorphed: (old) => !(old instanceof Element && (old.matches("[data-keep]") || isBusy(old))),
     beforeNodeRemoved: (old) => !(old instanceof Element && old.matches(".field-problem")),
     beforeAttributeUpdated: (name, element) => !isReaders(name, element),
   },

@@ -31,6 +31,7 @@ def test_the_url_has_all_filters(lab: Homelab, page: Page, visit: Visit) -> None
     lab.power_on(machines[1])
     lab.hold_at(machines[1], {"id": 2}, State.INSTALLING)
     lab.call("POST", f"/api/operations/{operation['id']}/cancel")
+    lab.call("DELETE", "/api/recovery")
     open_page(page, "/")
     shows(page, "nuc2", "nuc1", "nuc3")
     with never_loaded_again(page):

@@ -54,7 +54,7 @@ def test_a_confirmation_is_only_for_the_checked_selection(lab: Homelab, page: Pa
     for number in (1, 2):
         lab.register(lab.machine(number))
     open_page(page, "/cluster")
-    page.get_by_label("Name").fill("home")
+    page.get_by_role("textbox", name="Name").fill("home")
     for name in ("nuc1", "nuc2"):
         page.get_by_label(name).check()
     page.get_by_role("button", name="Check the hosts").click()

@@ -63,7 +63,11 @@ class Member:
             await self.parts.fleet.change(self.meanwhile)
         if self.error is not None:
             raise self.error
-        return Settings({path: Entry.of(text) for path, text in self.files.items()}), NodeFacts()
+        return (
+            Settings({path: Entry.of(text) for path, text in self.files.items()}),
+            {"a.cfg": Entry.of("")},
+            NodeFacts(),
+        )
 
     async def take(self):
         await self.snapshots.take(self.host.id)

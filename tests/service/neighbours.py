@@ -65,7 +65,7 @@ def neighbours(leader: int, directory: Path) -> Iterator[Neighbours]:
 
 async def run(directory: Path) -> None:
     with patch.object(homelab, "_free_ports", return_value=PORTS):
-        lab = homelab.prepare(directory, port=PORTS.daemon, members=0, specs=(PC, *MEMBERS))
+        lab = homelab.prepare(directory, port=PORTS.daemon, members=0, specs=(PC, *MEMBERS), trusted=False)
     pc, *members = (
         lab.machine(spec, pace=0, say=lambda line: print(line, file=sys.stderr)) for spec in lab.specs
     )

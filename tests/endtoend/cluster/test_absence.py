@@ -186,4 +186,4 @@ async def test_the_page_of_a_maintenance_does_not_offer_to_forget_it(tmp_path):
     async with cluster_with(tmp_path, 3, members=2) as (world, _, [host]):
         over = await run(world, "POST", f"/api/hosts/{host['id']}/maintenance", {})
         page = (await world.client.get(f"/ops/{over['id']}")).text
-        assert ('id="in-maintenance"' in page, 'id="leftovers"' in page) == (True, False)
+        assert ('id="end-maintenance-form"' in page, 'id="leftovers"' in page) == (True, False)

@@ -310,7 +310,7 @@ CHANGES_BY_ITSELF = {"tokens": "last_used_at", "sessions": "last_seen_at"}
 
 
 def contents(world: World, *leave_out: str) -> dict[str, list[Json]]:
-    """Every row of every table except the activity log, without the columns in `CHANGES_BY_ITSELF`."""
+    """Every row of every table but the activity and health, without the columns in `CHANGES_BY_ITSELF`."""
     with closing(sqlite3.connect(world.database)) as db:
         db.row_factory = sqlite3.Row
         names = [row["name"] for row in db.execute("SELECT name FROM sqlite_master WHERE type = 'table'")]
@@ -320,7 +320,7 @@ def contents(world: World, *leave_out: str) -> dict[str, list[Json]]:
                 for row in db.execute(f"SELECT * FROM {name}")
             ]
             for name in names
-            if name not in ("activity", "sqlite_sequence", *leave_out)
+            if name not in ("activity", "node_readings", "sqlite_sequence", *leave_out)
         }
 
 

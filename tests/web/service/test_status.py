@@ -24,6 +24,7 @@ async def test_status(parts: Parts) -> None:
     assert found["hosts"] == dict.fromkeys(State, 0)
     assert found["operations"] == []
     await register(parts, "pve1")
+    await parts.recovery.copies.decline("a test")
     found = await (await get(parts, "/api/status")).get_json()
     assert (found["result"], found["problems"], found["hosts"]["registered"]) == ("ok", [], 1)
 
