@@ -52,7 +52,7 @@ def connect(
         return
     click.echo(
         "With its recovery key, `provd recovery restore` gets it back. Without, its hosts, settings and "
-        "snapshots are lost, and `provd.cluster.credentials.others --remove` removes its access",
+        "snapshots are lost, and `provd recovery others --remove` removes its access",
         err=True,
     )
 

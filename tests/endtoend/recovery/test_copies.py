@@ -361,3 +361,12 @@ async def test_a_copy_on_a_dead_node_does_not_count_and_is_not_forgotten(protect
     key = await world.call("POST", f"{PATH}/key")
     await world.call("PUT", PATH, {"recovery_key": key["file"]})
     assert len((await world.call("DELETE", PATH))["left"]) == 2
+
+
+async def test_connect_names_the_commands_for_a_former_provd(protected, tmp_path):
+    world, _ = protected
+    await lose_provd(world)
+    (tmp_path / "password").write_text(world.password)
+    options = ["--fingerprint", login(world)["fingerprint"], "--password-file", str(tmp_path / "password")]
+    done = await provd("cluster", "connect", CLUSTER_IP, *options, config=world.lab.configuration)
+    assert (done.status, "`provd recovery others --remove`" in done.err) == (0, True)
