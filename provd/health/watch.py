@@ -6,7 +6,7 @@ from datetime import datetime, timedelta
 from functools import partial
 
 import trio
-from attrs import evolve, field, frozen
+from attrs import define, evolve, field
 
 from provd.cluster.changes import LOGIN_SECONDS, ClusterAdmin
 from provd.cluster.connection import ClusterConnection
@@ -38,7 +38,7 @@ AT_ONCE = 4
 Note = tuple[Event, Level, str]
 
 
-@frozen(kw_only=True, eq=False)
+@define(kw_only=True, eq=False)
 class NodeWatch:
     fleet: Fleet
     connection: ClusterConnection
@@ -47,7 +47,7 @@ class NodeWatch:
     _looking: trio.Lock = field(init=False, factory=trio.Lock)
     _pool_failures: set[str] = field(init=False, factory=set)
     """The nodes whose pools could not be read last time."""
-    unsaved: list[str] = field(init=False, factory=list)
+    unsaved: str | None = field(init=False, default=None)
     """Why the last look could not be saved, if it could not. The stored health is outdated then."""
 
     async def serve(self) -> None:
@@ -102,9 +102,9 @@ class NodeWatch:
                 if read(decide)[0] != read(node_readings.everyone):  # Each write is an fsync.
                     notes = await self.fleet.change(lambda change: _write(change, *decide(change.db)))
             except StoreError as exc:
-                self.unsaved[:] = [str(exc)]
+                self.unsaved = str(exc)
                 return False
-            self.unsaved.clear()
+            self.unsaved = None
             return any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
 
     async def _accept_certificate(self, member: RememberedMember) -> bool:

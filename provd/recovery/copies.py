@@ -74,7 +74,7 @@ class Copies:
 
     @property
     def owner(self) -> str:
-        """The ID in the names of provd's copies. A recovered provd has the same one."""
+        """The ID in the names of provd's copies. It stays after a recovery from the nodes."""
         return self.contents.seal.token(f"recovery/copies/{self.state.lineage}").reveal()[:8]
 
     @property

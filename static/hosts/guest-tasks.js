@@ -9,8 +9,6 @@ const path = () => `/api/hosts/${byId("guest-tasks").dataset.host}/guests`;
 
 async function act(fields, button) {
   const { action, vmid, without, backup } = button.dataset;
-  // A refresh leaves a busy form alone. Its buttons stay disabled.
-  if (["check", "dismiss"].includes(action)) button.form.removeAttribute("aria-busy");
   if (action === "check") {
     const { guests } = await post(`${path()}/check`, {});
     await refresh();

@@ -4,7 +4,7 @@ The host has just been installed, and provd can log in with the operation's temp
 SSH key and an API token there, so that no one has to copy an address, a fingerprint or a password.
 """
 
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 
 from attrs import frozen
 
@@ -27,6 +27,34 @@ from provd.system.ssh import Session
 POLL_SECONDS = 1.0
 
 
+async def begin_first_node(lock: MembershipLock, context: OperationContext, message: str) -> None:
+    """Take the lock for a host that makes a cluster instead of joining one. It is `joining` from now on."""
+
+    def begin(change: Change) -> None:
+        if hosts.get(change.db, context.host_id).state is not State.JOINING:  # since before a restart
+            change.fact(context.host_id, Fact.JOIN_STARTED, message)
+
+    await lock.acquire(context.operation, begin=begin)
+
+
+async def wait_until_ready(
+    context: OperationContext, find_problem: Callable[[], Awaitable[str | None]]
+) -> None:
+    """Report each new problem, which can also be a `ClusterFailed`. The caller sets the deadline."""
+    reported, pauses = "", Pauses(POLL_SECONDS)
+    while True:
+        try:
+            problem = await find_problem()
+        except ClusterFailed as exc:
+            problem = str(exc)
+        if problem is None:
+            return
+        if problem != reported:
+            await context.report(Event.JOIN_UNVERIFIED, f"the cluster is not ready yet: {problem}")
+            reported = problem
+        await pauses.wait()
+
+
 @frozen
 class ClusterCreation:
     access: ClusterAccess
@@ -35,13 +63,7 @@ class ClusterCreation:
 
     async def acquire_lock(self, context: OperationContext) -> None:
         """The other hosts wait until the first one is done. It is `joining` from now on."""
-        message = f"creating the cluster {self._name}"
-
-        def begin(change: Change) -> None:
-            if hosts.get(change.db, context.host_id).state is not State.JOINING:  # since before a restart
-                change.fact(context.host_id, Fact.JOIN_STARTED, message)
-
-        await self.membership_lock.acquire(context.operation, begin=begin)
+        await begin_first_node(self.membership_lock, context, f"creating the cluster {self._name}")
 
     async def run(self, context: OperationContext, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
         """Return when the new cluster answers. The caller sets the deadline.
@@ -64,26 +86,14 @@ class ClusterCreation:
             await context.fleet.change(
                 lambda change: self.access.set_created(change.db, ssh.address, new.fingerprint, new.token)
             )
-        await self._verify(context, ssh)
+
+        async def find_problem() -> str | None:
+            return membership_problem(await self.admin.cluster(None), context.operation.hostname, ssh.address)
+
+        await wait_until_ready(context, find_problem)
         await context.report(
             Event.CLUSTER_CREATED, f"created the cluster {self._name} with {context.operation.hostname}"
         )
-
-    async def _verify(self, context: OperationContext, ssh: HostSsh) -> None:
-        reported = ""
-        pauses = Pauses(POLL_SECONDS)
-        while True:
-            try:
-                cluster = await self.admin.cluster(None)
-                problem = membership_problem(cluster, context.operation.hostname, ssh.address)
-            except ClusterFailed as exc:
-                problem = str(exc)
-            if problem is None:
-                return
-            if problem != reported:
-                await context.report(Event.JOIN_UNVERIFIED, f"the cluster is not ready yet: {problem}")
-                reported = problem
-            await pauses.wait()
 
     @property
     def _name(self) -> str:

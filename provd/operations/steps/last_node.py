@@ -8,6 +8,7 @@ from attrs import evolve, frozen
 
 from provd.cluster.api.member import check_certificate
 from provd.cluster.connect.revoke import accepts_token
+from provd.cluster.create.create import begin_first_node, wait_until_ready
 from provd.cluster.credentials.others import find_others, remove_others
 from provd.cluster.join.rules import membership_problem
 from provd.cluster.ssh import certificate
@@ -18,7 +19,6 @@ from provd.domain.cluster.recognition import MemberMachine
 from provd.domain.cluster.revival import Revival
 from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed
 from provd.domain.hosts import IPAddress
-from provd.domain.lifecycle import Fact, State
 from provd.operations.steps.context import Context
 from provd.preflight.replacement.last_node import held_back, open_cluster_files, still_running
 from provd.profile import cluster_files
@@ -31,10 +31,8 @@ from provd.store import hosts, leftovers
 from provd.store.cluster import members, snapshots
 from provd.store.cluster.members import RememberedMember
 from provd.store.host_changes import Change
-from provd.system.polling import Pauses
 from provd.system.ssh import Session
 
-POLL_SECONDS = 1.0
 SOURCE = "run/provd-cluster-files"
 HELD_BACK = "held_back"
 """A leftover that only the owner can resolve."""
@@ -54,15 +52,8 @@ class LastNode:
     revival: Revival
 
     async def acquire_lock(self, context: Context) -> None:
-        """The host is `joining` from now on."""
-
-        def begin(change: Change) -> None:
-            if hosts.get(change.db, context.host_id).state is not State.JOINING:  # since before a restart
-                change.fact(
-                    context.host_id, Fact.JOIN_STARTED, f"restoring the cluster {self.revival.cluster}"
-                )
-
-        await context.services.membership_lock.acquire(context.operation, begin=begin)
+        message = f"restoring the cluster {self.revival.cluster}"
+        await begin_first_node(context.services.membership_lock, context, message)
 
     async def run(self, context: Context, ssh: HostSsh, links: Sequence[IPAddress] = ()) -> None:
         """Return when the cluster answers provd. The caller sets the deadline. Raises `ClusterFailed`."""
@@ -122,25 +113,20 @@ class LastNode:
 
     async def _verify(self, context: Context, ssh: HostSsh, member: RememberedMember) -> None:
         """The saved configuration can be older than provd's token."""
-        services, reported, pauses = context.services, "", Pauses(POLL_SECONDS)
-        has_issued = False
-        while True:
-            has_certificate = False
+        services, has_issued = context.services, False
+
+        async def find_problem() -> str | None:
+            nonlocal has_issued
             try:
                 await check_certificate(member.address, services.access.section.api_port, member.fingerprint)
-                has_certificate = True
-                if not has_issued and not await _accepts_token(context, member):
-                    await ssh.run(context, services.own_token.issue)
-                    has_issued = True
-                problem = membership_problem(await services.admin.cluster(None), context.node, ssh.address)
-            except ClusterFailed as exc:
-                problem = str(exc) if has_certificate else "pveproxy does not answer with its new certificate"
-            if problem is None:
-                return
-            if problem != reported:
-                await context.report(Event.JOIN_UNVERIFIED, f"the cluster is not ready yet: {problem}")
-                reported = problem
-            await pauses.wait()
+            except ClusterFailed:
+                return "pveproxy does not answer with its new certificate"
+            if not has_issued and not await _accepts_token(context, member):
+                await ssh.run(context, services.own_token.issue)
+                has_issued = True
+            return membership_problem(await services.admin.cluster(None), context.node, ssh.address)
+
+        await wait_until_ready(context, find_problem)
 
 
 async def _require_old_system_off(context: Context) -> None:

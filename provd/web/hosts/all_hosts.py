@@ -22,7 +22,7 @@ from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
 from provd.web.cluster.renewal import renewal_view
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.health import cluster_health_view
+from provd.web.hosts.health import concern_view, concerns_of
 from provd.web.hosts.host import as_shown, notes_of
 from provd.web.hosts.host_views import HostRecord, attention_of, records_of
 from provd.web.hosts.machine_questions import questions
@@ -160,7 +160,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             existing_node=parts.cluster_access.section.existing_node,
             takes_password=parts.cluster_access.exists and parts.passwords.is_asked_for,
             cluster=parts.cluster_monitor.trouble,
-            concerns=cluster_health_view(parts)["attention"],
+            concerns=[concern_view(one) for one in concerns_of(parts)],
         )
 
     return routes

@@ -60,21 +60,22 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_cluster_health() -> ClusterHealthView:
         """Show the health of each node, and what needs a person."""
-        return cluster_health_view(parts)
+        return cluster_health_view(parts, concerns_of(parts))
 
     return routes
 
 
-def cluster_health_view(parts: Parts) -> ClusterHealthView:
+def cluster_health_view(parts: Parts, found: Sequence[Concern]) -> ClusterHealthView:
     return {
-        "attention": [_view(one) for one in concerns_of(parts)],
+        "attention": [concern_view(one) for one in found],
         "nodes": [health_view(one) for one in parts.store.read_cached(nodes.reports).values()],
     }
 
 
 def concerns_of(parts: Parts) -> list[Concern]:
+    unsaved = parts.node_watch.unsaved
     found = [
-        *map(concerns.outdated, parts.node_watch.unsaved),
+        *([concerns.outdated(unsaved)] if unsaved is not None else []),
         *concerns.of_nodes(parts.store.read_cached(nodes.reports).values()),
         *_of_hosts(parts),
         *_of_provd(parts),
@@ -133,7 +134,7 @@ def _failed(host: Host, kind: Kind | None) -> Concern:
     return Concern(name="failed", message=message, action=action, host=host, is_urgent=True)
 
 
-def _view(concern: Concern) -> ConcernView:
+def concern_view(concern: Concern) -> ConcernView:
     action, since = concern.action, concern.report.health.since if concern.report is not None else None
     return {
         "name": concern.name,

@@ -11,7 +11,7 @@ from provd.profile.restore import compare
 from provd.progress.failures import explain
 from provd.progress.timeline import MILESTONES
 from provd.store import activity, hosts, operations, profile_steps
-from provd.store.cluster import maintenance, snapshots
+from provd.store.cluster import snapshots
 from provd.store.database import now
 from provd.store.machines import wipes
 from provd.web.daemon_parts import Parts
@@ -42,7 +42,6 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
         "installer": installer,
         "leftovers": leftovers_view(parts, host) if host is not None and newer is None else None,
         "guest_tasks": guest_tasks_view(parts, host) if host and not newer and not operation.active else None,
-        "in_maintenance": host is not None and read(lambda db: maintenance.is_on(db, host.id)),
         "steps": phases(operation, parts.sequencer.rows(operation)),
         "wipe": certificate(operation, wipe) if wipe is not None else None,
         "system_disks": system_disks_view(parts, operation.id),

@@ -89,7 +89,8 @@ async def watch_health(parts: Parts) -> None:
 
 
 def status_view(parts: Parts) -> StatusView:
-    found = most_urgent_first([*map(as_check, concerns_of(parts)), *problems(parts)])
+    concerns = concerns_of(parts)
+    found = most_urgent_first([*map(as_check, concerns), *problems(parts)])
     renewal = renewal_view(parts)
     states = Counter(host.state for host in parts.store.read_cached(hosts.everyone))
     return {
@@ -100,5 +101,5 @@ def status_view(parts: Parts) -> StatusView:
         "hosts": {state: states[state] for state in State},
         "operations": [operation_view(one) for one in parts.store.read_cached(operations.active)],
         "renewal": renewal if renewal is not None and renewal["ended_at"] is None else None,
-        "health": cluster_health_view(parts),
+        "health": cluster_health_view(parts, concerns),
     }
