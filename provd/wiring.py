@@ -77,6 +77,7 @@ from provd.operations.runner import open_operations
 from provd.operations.scheduled_updates import UpdateScheduler
 from provd.operations.sequence import Sequencer
 from provd.operations.snapshots import RegularSnapshots
+from provd.operations.start_selftest import SelftestStarter
 from provd.operations.start_update import RestartStarter, UpdateStarter
 from provd.operations.start_wipe import WipeStarter
 from provd.operations.steps.context import Services
@@ -101,6 +102,8 @@ from provd.progress.deadlines import HostDeadlines
 from provd.progress.usual_times import UsualTimes
 from provd.recovery.contents import Contents
 from provd.recovery.recovery import Recovery
+from provd.selftest.checks import SelftestChecks
+from provd.selftest.machines import SelftestMachines
 from provd.settings.layers import open_server_types
 from provd.settings.settings import Settings
 from provd.store.change_signal import ChangeSignal
@@ -198,6 +201,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         disk_wipe = DiskWipe(
             fleet=fleet, network_start=network_start, deadlines=deadlines, installer_access=installer_access
         )
+        selftest_machines = SelftestMachines(fleet, admin, connection)
         sequencer = Sequencer(
             Services(
                 config=config,
@@ -221,6 +225,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 member_checks=member_checks,
                 membership_lock=membership_lock,
                 disk_wipe=disk_wipe,
+                selftest_machines=selftest_machines,
                 remove_from_inventory=partial(remove_from_inventory, config, environ),
             )
         )
@@ -316,6 +321,10 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 rebuild_starter=rebuild_starter,
                 update_starter=update_starter,
                 restart_starter=restart_starter,
+                selftest_starter=SelftestStarter(
+                    SelftestChecks(config, server_types, selftest_machines), operations
+                ),
+                selftest_machines=selftest_machines,
                 pending_updates=pending_updates,
                 ready_marker=ReadyMarker(access=access, fleet=fleet, survey=connection.survey),
                 cluster_creator=creator,

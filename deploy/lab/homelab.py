@@ -24,6 +24,7 @@ from hypercorn.trio import serve
 from deploy.lab import iso_mirror
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.state import Guest, HaResource, HaRule, Storage, Token
+from deploy.lab.hypervisor import Hypervisor
 from deploy.lab.installer_image import write_installer_iso, write_programs
 from deploy.lab.machine.existing_member import make_existing_member
 from deploy.lab.machine.faults import Faults
@@ -119,6 +120,16 @@ class Lab:
             faults=Faults(memory_fails=spec.memory_fails),
             pace=pace,
             on_event=say,
+        )
+
+    def hypervisor(self, *, pace: float, say: Callable[[str], None]) -> Hypervisor:
+        return Hypervisor(
+            cluster=Cluster.open(self.cluster_dir),
+            directory=self.directory / "guests",
+            public_url=self.public_url,
+            ssh_port=self.ports.ssh,
+            pace=pace,
+            say=say,
         )
 
     def client(self, token: str | None) -> httpx.AsyncClient:
@@ -339,6 +350,7 @@ async def run(
         for machine in machines:
             if machine.has_system:
                 nursery.start_soon(machine.run_until_off)
+        nursery.start_soon(lab.hypervisor(pace=pace, say=say).serve)
         task_status.started(machines)
         operator = Operator(
             specs=lab.specs,

@@ -38,6 +38,7 @@ from provd.cli.members.updates import (
 from provd.cli.onboarding.connect import connect, disconnect, import_members
 from provd.cli.onboarding.inspection import inspect, install
 from provd.cli.onboarding.recovery import recovery
+from provd.cli.onboarding.selftest import selftest
 from provd.cli.onboarding.settings import settings
 from provd.cli.onboarding.setup import setup
 from provd.cli.operations import operation
@@ -167,6 +168,7 @@ for command in (
     operation,
     machine,
     image,
+    selftest,
     cluster,
     settings,
     doctor,

@@ -42,12 +42,13 @@ def list_images(client: Client, output: str) -> None:
             one["release"],
             size(one["size"]),
             minute(one["imported_at"]),
+            "yes" if one.get("proven_by") else "not yet",
             "default" if one["is_default"] else "",
         )
         for one in found["images"]
     ]
     print_table(
-        ("name", "release", "size", "imported", ""),
+        ("name", "release", "size", "imported", "installed here", ""),
         rows,
         none="No images yet. Download one: provd image download",
     )

@@ -82,6 +82,10 @@ class ClusterAdmin:
     def key(self) -> KeyPair | None:
         return self._access.credentials.key
 
+    @property
+    def has_cluster(self) -> bool:
+        return self._access.exists
+
     async def cluster(self, password: Secret | None, *, avoid: str = "") -> Cluster:
         """The cluster as seen by a member other than `avoid`. Raises `ClusterFailed`."""
         member = await self._connection.member(password, avoid={avoid})

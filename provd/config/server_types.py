@@ -19,7 +19,7 @@ from provd.config.fields import Country, Disk, Domain, Filesystem, Keyboard, Mai
 from provd.config.yaml_file import PARSER, Document
 from provd.config.yaml_types import typed
 from provd.domain.errors import ConfigError, Invalid, Problem
-from provd.domain.hosts import AddressPool, Host, Membership, parse_hostname
+from provd.domain.hosts import TEST_MACHINE, AddressPool, Host, Membership, parse_hostname
 from provd.domain.installation import install_plan
 from provd.domain.installation.disk_options import (
     DEFAULT_BTRFS,
@@ -114,6 +114,12 @@ class ServerType:
             yield ("profile",), f"is for {Product.PVE.label} only, not for {self.product.label}"
 
 
+TEST_TYPE = ServerType(
+    key=TEST_MACHINE, display_name=Prose("Test machine"), boot_disk="/dev/sda", hostname_prefix="test"
+)
+"""It has nothing of a real type, whose power drivers, addresses and profile belong to real machines."""
+
+
 @frozen
 class TypesByKey:
     server_types: Mapping[Annotated[str, parse_type_key], ServerType]
@@ -199,7 +205,7 @@ class ServerTypes:
 
     def of(self, host: Host) -> ServerType | None:
         """None: it was removed from the file."""
-        return self.current.get(host.server_type)
+        return TEST_TYPE if host.is_test else self.current.get(host.server_type)
 
     def product_of(self, host: Host) -> Product:
         """What a rebuild of the host installs."""

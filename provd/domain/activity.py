@@ -119,6 +119,13 @@ class Event(StrEnum):
     DISKS_UNVERIFIED = "disks.unverified"
     """The installer did not report which disks it has erased."""
 
+    # A test installation
+    SELFTEST_STARTED = "selftest.started"
+    SELFTEST_PASSED = "selftest.passed"
+    SELFTEST_MACHINE_DESTROYED = "selftest.machine_destroyed"
+    SELFTEST_MACHINE_LEFT = "selftest.machine_left"
+    """provd could not destroy the virtual machine, or may not."""
+
     # Disks are erased
     WIPE_STARTED = "wipe.started"
     WIPE_MACHINE = "wipe.machine"

@@ -37,6 +37,8 @@ class Check:
     """It ends by itself, so an operation starts, and waits for that."""
     guests: tuple[Guest, ...] = ()
     """Those that an operator gives up by overriding it."""
+    href: str = ""
+    """The page of the dashboard on which to follow the advice."""
 
     @property
     def blocks(self) -> bool:

@@ -25,6 +25,9 @@ IPInterface = IPv4Interface | IPv6Interface
 
 CLOCK_TOLERANCE = timedelta(minutes=1)
 
+TEST_MACHINE = "test machine"
+"""The server type of the machine of a test installation. No key of a real one has a space."""
+
 _MAC_SHAPES = re.compile(
     r"""[0-9a-f]{2}([: -]?)[0-9a-f]{2}(\1[0-9a-f]{2}){4}  # Pairs, as computers print them.
       | [0-9a-f]{4}([.-])[0-9a-f]{4}\3[0-9a-f]{4}        # Three or two groups, as switches do.
@@ -239,6 +242,10 @@ class Host:
 
     layout: Layout | None = None
     """How it was installed when a rebuild last found it running."""
+
+    @property
+    def is_test(self) -> bool:
+        return self.server_type == TEST_MACHINE
 
     def is_armed(self, at: datetime) -> bool:
         """Whether the installer may be offered at the time `at`.

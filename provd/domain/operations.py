@@ -15,6 +15,7 @@ from provd.domain.errors import Reason
 from provd.domain.hosts import HostId, OperationId, StaticAddress
 from provd.domain.installation.layout import Layout
 from provd.domain.installation.restore import Restore
+from provd.domain.installation.selftest import SelftestOrder
 from provd.domain.lifecycle import REBUILD_STATES, State
 from provd.domain.machines.identity import Identity
 from provd.domain.machines.wipe import WipedDisk
@@ -46,6 +47,8 @@ class Kind(StrEnum):
     """Ends that maintenance."""
     GUESTS = "guests"
     """Starts or restores guests of a member that has died."""
+    SELFTEST = "selftest"
+    """Installs a throwaway virtual machine like one of the hosts."""
 
 
 @frozen(kw_only=True)
@@ -160,6 +163,14 @@ TRAITS: Mapping[Kind, Traits] = {
         again="guest-tasks",
         again_label="See its guests",
     ),
+    Kind.SELFTEST: Traits(
+        done="The test installation has passed",
+        running="provd prepares the virtual machine.",
+        stopped="No host was changed.",
+        again="selftest",
+        again_label="Test again",
+        states=REBUILD_STATES[: REBUILD_STATES.index(State.JOINING)],
+    ),
 }
 
 BUILDS = frozenset(kind for kind, traits in TRAITS.items() if State.JOINING in traits.states)
@@ -221,6 +232,7 @@ class OperationOptions:
     safeguards: Safeguards = Safeguards()
     replacement: Replacement | None = None
     guest_orders: GuestOrders | None = None
+    selftest: SelftestOrder | None = None
     qdevice: bool = False
     """The cluster has one."""
     replication: bool = False

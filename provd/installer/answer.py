@@ -96,8 +96,7 @@ def _global(plan: InstallPlan) -> Table:
         "timezone": plan.timezone,
         "mailto": plan.mailto,
         "root-password-hashed": plan.root_password_hash.reveal(),
-        # Otherwise the installer waits in a root shell after an error.
-        "reboot-on-error": True,
+        "reboot-on-error": plan.reboot_on_error,
     }
     if plan.root_ssh_keys:
         table["root-ssh-keys"] = list(plan.root_ssh_keys)

@@ -13,6 +13,9 @@ from provd.domain.installation.layout import Layout
 from provd.domain.installation.products import Product
 from provd.domain.text.secrets import Secret
 
+NO_PASSWORD = Secret("$6$provdtest$" + "." * 86)
+"""A hash of which nobody knows the password. A test machine gets no secret of the real hosts."""
+
 
 def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPlan:
     """Raises `Invalid` if the combination is invalid, e.g. a mirror with one disk."""
@@ -42,7 +45,10 @@ def make_plan(config: Config, server_type: ServerType, host: Host) -> InstallPla
         management_nic=server_type.management_nic,
         address=host.options.address,
         was_member=host.layout is not None,
-        root_password_hash=config.credentials.root_password_hash or Secret(""),
+        root_password_hash=NO_PASSWORD
+        if host.is_test
+        else config.credentials.root_password_hash or Secret(""),
+        reboot_on_error=not host.is_test,
         root_ssh_keys=config.credentials.root_ssh_keys,
     )
     if plan.filesystem in ("ext4", "xfs") and host.options.raid is None:

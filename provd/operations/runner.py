@@ -22,7 +22,7 @@ resumes or cancels each operation. A resumed workflow continues as after a resta
 """
 
 import logging
-from collections.abc import AsyncIterator, Collection, Iterable, Mapping
+from collections.abc import AsyncIterator, Callable, Collection, Iterable, Mapping
 from contextlib import asynccontextmanager
 from functools import partial
 from typing import Protocol
@@ -110,9 +110,15 @@ class Operations:
         self, host_id: HostId, kind: Kind, started_by: str, options: OperationOptions | None = None
     ) -> Operation:
         """Lock the host and start an operation. Raises `Conflict` if it is busy, and `NotFound`."""
+        return await self.start_on(lambda change: hosts.get(change.db, host_id), kind, started_by, options)
+
+    async def start_on(
+        self, host_of: Callable[[Change], Host], kind: Kind, started_by: str, options: OperationOptions | None
+    ) -> Operation:
+        """Like `start`. `host_of` runs in the same transaction, so it can register the host."""
 
         def begin(change: Change) -> Operation:
-            host = hosts.get(change.db, host_id)
+            host = host_of(change)
             chosen = options or OperationOptions()
             operation = operations.open_(
                 change.db, host, kind, started_by, change.at, test_minutes=chosen.test_minutes
@@ -310,7 +316,7 @@ class Operations:
             elif host_id is not None:
                 host = hosts.get(change.db, host_id)
                 self._workflow.on_failure(change, operation, host, outcome)
-                if host.state not in SETTLED:
+                if host.state not in SETTLED and not host.is_test:
                     change.fact(host_id, Fact.BROKEN_OFF, "failed: the host boots from its local disk")
             operations.close(change.db, operation.id, outcome, reason, change.at)
             how = ending(outcome, str(reason) if reason.cause else "")

@@ -79,7 +79,8 @@ class Sequencer:
         owed = context.fleet.store.read(lambda db: leftovers.of(db, context.host_id))
         left += [one.message for one in owed if not one.message.endswith(_failure(reason.cause))]
         advice = [RETRY] if can_retry(context) else []
-        return evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, *advice])
+        reason = evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, *advice])
+        return KINDS[operation.kind].explain(context, reason)
 
     def on_start(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
         kind = KINDS[operation.kind]

@@ -207,6 +207,7 @@ class Preflight:
             plan=plan_or_reason(self._config, server_type, host),
             profile=HostProfiles(self._server_types).of(host),
             image=ExternalInstaller(elsewhere) if elsewhere else image.release if image else None,
+            image_is_new=not elsewhere and image is not None and image.proven_by is None,
             boot_mode=self._boot_mode(image),
             public_url=self._config.server.public_url,
             network_confirmed=self._config.network_confirmed,

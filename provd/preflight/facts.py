@@ -103,6 +103,8 @@ class Facts(AbsenceFacts):
     profile: Profile = NO_PROFILE
     image: str | ExternalInstaller | None
     """The release to be installed, e.g. `9.2-1`. None: there is no image."""
+    image_is_new: bool = False
+    """provd has never installed it successfully."""
     boot_mode: BootMode = BootMode.PLAIN
     public_url: str
     """Where the installer sends its report."""

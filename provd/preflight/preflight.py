@@ -59,6 +59,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     qdevice.qdevice,
     # Can it be installed?
     image.image,
+    image.first_use,
     image.download,
     installation.network_boot,
     installation.memory_size,

@@ -26,6 +26,8 @@ class PreflightCheckView(CheckView):
     """A rebuild can be started anyway, with the host's name in `force`."""
     note: bool
     """A warning that only informs: there is nothing to do about it."""
+    href: str
+    """The page of the dashboard that resolves it; empty if there is none."""
 
 
 class ForecastItemView(TypedDict):
@@ -137,7 +139,12 @@ def given_up_view(report: PreflightReport) -> Sequence[GivenUpView]:
 
 
 def preflight_check_view(check: Check) -> PreflightCheckView:
-    return {**check_view(check), "overridable": check.blocks and not check.final, "note": check.is_note}
+    return {
+        **check_view(check),
+        "overridable": check.blocks and not check.final,
+        "note": check.is_note,
+        "href": check.href,
+    }
 
 
 def forecast_view(found: Forecast, report: PreflightReport) -> ForecastView:

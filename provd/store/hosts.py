@@ -8,7 +8,7 @@ from functools import lru_cache
 from ipaddress import ip_address
 
 from provd.domain.errors import Conflict, NotFound
-from provd.domain.hosts import Host, HostId, HostOptions, IPAddress, Mac, Sighting
+from provd.domain.hosts import TEST_MACHINE, Host, HostId, HostOptions, IPAddress, Mac, Sighting
 from provd.domain.installation.layout import Layout
 from provd.domain.lifecycle import BOOTS, Boots, State
 from provd.domain.machines.identity import best_label
@@ -29,6 +29,8 @@ _HOST = """
            (SELECT expires_at FROM retries AS r WHERE r.host_id = h.id) AS retry_until
       FROM hosts AS h
 """
+_LISTED = f"{_HOST} WHERE server_type != '{TEST_MACHINE}'"
+"""A test machine is found only by its ID and its MAC address."""
 
 
 def register(db: Db, hostname: str, mac: Mac, server_type: str, options: HostOptions, at: datetime) -> Host:
@@ -64,7 +66,7 @@ def get(db: Db, host_id: HostId) -> Host:
 
 
 def named(db: Db, hostname: str) -> Host:
-    row = db.execute(f"{_HOST} WHERE hostname = ?", (hostname,)).fetchone()
+    row = db.execute(f"{_LISTED} AND hostname = ?", (hostname,)).fetchone()
     if row is None:
         known = ", ".join(sorted(hostnames(db))) or "none"
         raise NotFound(f"host {hostname!r} not found. Registered hosts: {known}")
@@ -84,19 +86,20 @@ def everyone(db: Db) -> list[Host]:
 
 def page(db: Db, limit: int, after: str = "") -> list[Host]:
     """The next `limit` hosts after the name `after`, sorted by name."""
-    rows = db.execute(f"{_HOST} WHERE hostname > ? ORDER BY hostname LIMIT ?", (after, limit))
+    rows = db.execute(f"{_LISTED} AND hostname > ? ORDER BY hostname LIMIT ?", (after, limit))
     return [_host(row) for row in rows]
 
 
 def some(db: Db, host_ids: Iterable[HostId]) -> list[Host]:
     """The existing hosts among `host_ids`, sorted by name."""
     wanted = json.dumps(list(host_ids))
-    rows = db.execute(f"{_HOST} WHERE h.id IN (SELECT value FROM json_each(?)) ORDER BY hostname", (wanted,))
+    rows = db.execute(f"{_LISTED} AND h.id IN (SELECT value FROM json_each(?)) ORDER BY hostname", (wanted,))
     return [_host(row) for row in rows]
 
 
 def hostnames(db: Db) -> set[str]:
-    return {row["hostname"].lower() for row in db.execute("SELECT hostname FROM hosts")}
+    rows = db.execute("SELECT hostname FROM hosts WHERE server_type != ?", (TEST_MACHINE,))
+    return {row["hostname"].lower() for row in rows}
 
 
 def set_state(db: Db, host_id: HostId, state: State, at: datetime) -> None:
@@ -188,10 +191,13 @@ def was_removed(db: Db, host_id: HostId) -> bool:
 def note_sightings(db: Db, heard: Iterable[Sighting]) -> list[Sighting]:
     """Record contacts from unregistered machines. Returns those seen for the first time.
 
-    An empty `firmware` keeps the known value. Machines registered in the meantime are skipped.
+    An empty `firmware` keeps the known value. Machines registered in the meantime are skipped, and so are
+    the machines of test installations.
     """
     new = []
     for one in heard:
+        if db.execute("SELECT 1 FROM selftests WHERE mac = ?", (str(one.mac),)).fetchone() is not None:
+            continue
         known = db.execute(
             "SELECT label FROM sightings WHERE mac = :mac UNION ALL SELECT '' FROM hosts WHERE mac = :mac",
             {"mac": str(one.mac)},

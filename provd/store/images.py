@@ -6,9 +6,12 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.domain.errors import Conflict, NotFound
-from provd.domain.hosts import HostId
+from provd.domain.hosts import HostId, OperationId
 from provd.domain.installation.products import Product
 from provd.store.database import Db, moment, timestamp
+
+_IMAGES = "SELECT * FROM images LEFT JOIN proven_images USING (sha256)"
+_SHA256 = "SELECT sha256 FROM images JOIN operations ON images.id = image_id WHERE operations.id = :id"
 
 
 @frozen(kw_only=True)
@@ -35,6 +38,8 @@ class Image(NewImage):
     id: int
     imported_at: datetime
     is_default: bool
+    proven_by: OperationId | None = None
+    """The last operation that has installed its ISO successfully."""
 
 
 def add(db: Db, image: NewImage, at: datetime) -> Image:
@@ -70,14 +75,14 @@ def set_files(db: Db, image_id: int, new: NewImage) -> Image:
 
 
 def get(db: Db, image_id: int) -> Image:
-    row = db.execute("SELECT * FROM images WHERE id = ?", (image_id,)).fetchone()
+    row = db.execute(f"{_IMAGES} WHERE id = ?", (image_id,)).fetchone()
     if row is None:
         raise NotFound(f"image {image_id} not found")
     return _image(row)
 
 
 def find(db: Db, name: str) -> Image | None:
-    row = db.execute("SELECT * FROM images WHERE name = ?", (name,)).fetchone()
+    row = db.execute(f"{_IMAGES} WHERE name = ?", (name,)).fetchone()
     return _image(row) if row is not None else None
 
 
@@ -91,12 +96,12 @@ def named(db: Db, name: str) -> Image:
 
 def everything(db: Db) -> list[Image]:
     """Newest first."""
-    return [_image(row) for row in db.execute("SELECT * FROM images ORDER BY imported_at DESC, id DESC")]
+    return [_image(row) for row in db.execute(f"{_IMAGES} ORDER BY imported_at DESC, id DESC")]
 
 
 def default(db: Db, product: Product = Product.PVE) -> Image | None:
     """None if there are no images of the product."""
-    row = db.execute("SELECT * FROM images WHERE is_default = 1 AND product = ?", (product,)).fetchone()
+    row = db.execute(f"{_IMAGES} WHERE is_default = 1 AND product = ?", (product,)).fetchone()
     return _image(row) if row is not None else None
 
 
@@ -138,17 +143,31 @@ def _image(row: sqlite3.Row) -> Image:
         prepared_sha256=row["prepared_sha256"],
         imported_at=moment(row["imported_at"]),
         is_default=bool(row["is_default"]),
+        proven_by=row["operation_id"],
     )
+
+
+def set_proven(db: Db, operation_id: OperationId) -> None:
+    """The system that this operation has installed works."""
+    db.execute(
+        f"INSERT OR REPLACE INTO proven_images SELECT ({_SHA256}), :id WHERE EXISTS ({_SHA256})",
+        {"id": operation_id},
+    )
+
+
+def forget_proof(db: Db, operation_id: OperationId) -> None:
+    """This operation has shown that its image installs a wrong system."""
+    db.execute(f"DELETE FROM proven_images WHERE sha256 IN ({_SHA256})", {"id": operation_id})
 
 
 def installed(db: Db) -> dict[HostId, Image]:
     """The image of each host's last rebuild, if that has installed it."""
     rows = db.execute(
-        """SELECT h.id AS host_id, images.* FROM hosts AS h
+        f"""SELECT h.id AS host_id, images.* FROM hosts AS h
             CROSS JOIN operations AS o ON o.id =
                   (SELECT id FROM operations WHERE host_id = h.id AND kind = 'rebuild'
                     ORDER BY id DESC LIMIT 1)
-            CROSS JOIN images ON images.id = o.image_id
+            CROSS JOIN ({_IMAGES}) AS images ON images.id = o.image_id
             WHERE EXISTS (SELECT 1 FROM steps
                            WHERE operation_id = o.id AND name = 'install' AND outcome = 'done')
         """

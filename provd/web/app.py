@@ -39,7 +39,7 @@ from provd.web.http.endpoints import Header, Media, endpoint
 from provd.web.json_views import activity_view
 from provd.web.machines import boot, boot_files
 from provd.web.operations import api as operations_api
-from provd.web.operations import leftovers, operation, system_disks, wipe
+from provd.web.operations import leftovers, operation, selftests, system_disks, wipe
 from provd.web.rendering import Pages
 from provd.web.service import (
     access,
@@ -128,7 +128,7 @@ def create_app(parts: Parts) -> QuartTrio:
         app.register_blueprint(page.blueprint(parts, pages))
     app.register_blueprint(settings_api.blueprint(parts))
     app.register_blueprint(settings_page.blueprint(parts, pages))
-    for page in (replace, snapshots):
+    for page in (replace, selftests, snapshots):
         app.register_blueprint(page.blueprint(parts))
     app.register_blueprint(deprecated_routes.blueprint(parts))
     app.register_blueprint(assets.blueprint())

@@ -45,6 +45,7 @@ from provd.operations.runner import Operations
 from provd.operations.scheduled_updates import UpdateScheduler
 from provd.operations.sequence import Sequencer
 from provd.operations.snapshots import RegularSnapshots
+from provd.operations.start_selftest import SelftestStarter
 from provd.operations.start_update import RestartStarter, UpdateStarter
 from provd.operations.start_wipe import WipeStarter
 from provd.preflight.protection import Protection
@@ -54,6 +55,7 @@ from provd.progress.boot_trail import BootTrail
 from provd.progress.deadlines import HostDeadlines
 from provd.progress.usual_times import UsualTimes
 from provd.recovery.recovery import Recovery
+from provd.selftest.machines import SelftestMachines
 from provd.settings.settings import Settings
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store
@@ -81,6 +83,8 @@ class Parts:
     rebuild_starter: RebuildStarter
     update_starter: UpdateStarter
     restart_starter: RestartStarter
+    selftest_starter: SelftestStarter
+    selftest_machines: SelftestMachines
     pending_updates: PendingUpdates
     ready_marker: ReadyMarker
     cluster_creator: ClusterCreator

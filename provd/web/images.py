@@ -9,7 +9,7 @@ from pathlib import Path
 from typing import Annotated, TypedDict
 
 from attrs import frozen
-from quart import Blueprint, Response, g
+from quart import Blueprint, Response, g, request
 
 from provd.images.files import parse_name, parse_sha256
 from provd.images.installer_mode import installer_of
@@ -17,10 +17,12 @@ from provd.images.jobs import ImageJobs, Job, JobKind, JobState
 from provd.images.tools import ToolKind, Tools
 from provd.images.uploads import LARGEST_CHUNK, Upload, WrongOffset
 from provd.installer.memory import memory_needed
+from provd.store import hosts
 from provd.store.images import Image
 from provd.web.http.endpoints import Accepted, Created, Header, endpoint
 from provd.web.http.errors import refusal
 from provd.web.json_views import Time, rfc3339
+from provd.web.operations.selftests import selftest_views
 from provd.web.rendering import Pages
 
 OFFSET = "Upload-Offset"
@@ -67,6 +69,8 @@ class ImageView(TypedDict):
     is_default: bool
     """Rebuilds install it on hosts with its product."""
     memory_needed_mib: int
+    proven_by: int | None
+    """The last operation that has installed it successfully. null: there is none."""
 
 
 class JobView(TypedDict):
@@ -271,6 +275,9 @@ def blueprint(jobs: ImageJobs, pages: Pages) -> Blueprint:
             jobs=[job_view(job) for job in jobs.everything()],
             uploads=all_uploads(jobs),
             directory=library.directory,
+            selftests=pages.store.read(selftest_views),
+            hostnames=sorted(pages.store.read(hosts.hostnames)),
+            like=request.args.get("like"),
         )
 
     return images
@@ -305,6 +312,7 @@ def image_view(image: Image) -> ImageView:
         "imported_at": rfc3339(image.imported_at),
         "is_default": image.is_default,
         "memory_needed_mib": memory_needed(installer_of(image)),
+        "proven_by": image.proven_by,
     }
 
 

@@ -21,6 +21,7 @@ KINDS: dict[str, str] = {
     Kind.GUESTS: "guest recovery",
     Kind.PROFILE: "profile update",
     Kind.RETURN: "end of maintenance",
+    Kind.SELFTEST: "test installation",
     Kind.WIPE: "disk erasure",
 }
 

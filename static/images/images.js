@@ -4,6 +4,7 @@ import { Problem, call, post } from "../common/api.js";
 import { duration } from "../common/clock.js";
 import { openDialog, wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
+import { wireKeptMachines, wireSelftest } from "./selftest.js";
 import { Sender } from "./upload.js";
 import { byId, part, setText } from "../common/view.js";
 
@@ -174,3 +175,5 @@ wireForm("remove-form", async () => {
   say(`${chosen.name} was removed.`);
   refresh();
 });
+wireSelftest();
+wireKeptMachines();

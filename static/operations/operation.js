@@ -3,6 +3,7 @@
 import { post } from "../common/api.js";
 import { selected, wireForm } from "../common/forms.js";
 import { wireGuestTasks } from "../hosts/guest-tasks.js";
+import { wireKeptMachines } from "../images/selftest.js";
 import { wireLeftovers } from "./leftovers.js";
 import { announcement } from "./lines.js";
 import { follow } from "../events/live.js";
@@ -56,6 +57,7 @@ document.addEventListener("visibilitychange", () => {
 
 wireLeftovers();
 wireGuestTasks();
+wireKeptMachines();
 wireForm("cancel-form", async () => {
   await post(`/api/operations/${id}/cancel`, {});
   byId("cancel-dialog")?.close();

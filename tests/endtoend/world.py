@@ -23,8 +23,10 @@ import yaml
 from attrs import define, field
 
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.state import Storage
 from deploy.lab.database_writes import when
 from deploy.lab.homelab import CLUSTER_PASSWORD, Lab, free_port, member_ip, prepare, serve_files
+from deploy.lab.hypervisor import Hypervisor
 from deploy.lab.machine.existing_member import make_existing_member
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machine.member import Member
@@ -341,6 +343,15 @@ class World:
         machine = self.machine(number, **more)
         make_existing_member(machine, hostname or f"pve{number}", root_password=CLUSTER_PASSWORD)
         return machine
+
+    def hypervisor(self) -> Hypervisor:
+        """Gives the nodes a storage for disk images, and runs their guests that boot from the network."""
+        with self.cluster.edit() as state:
+            state.storages.append(Storage(storage="local-lvm", type="lvmthin"))
+        hypervisor = self.lab.hypervisor(pace=0, say=print)
+        hypervisor.public_url = self.public_url
+        self.nursery.start_soon(hypervisor.serve)
+        return hypervisor
 
     def hostname(self, machine: Machine) -> str:
         """Of the system on its disk."""

@@ -15,10 +15,10 @@ def path_of(guest: Guest, node: str = "") -> str:
 def text_of(guest: Guest) -> str:
     uuid = f"uuid=00000000-0000-4000-8000-{guest.vmid:012}"
     own = {"hostname": guest.name or f"CT{guest.vmid}"} if guest.type == "lxc" else {"smbios1": uuid}
-    settings = "".join(
-        f"{key}: {value}\n" for key, value in {"memory": "2048", **own, **guest.config}.items()
-    )
-    return settings + "".join(f"\n[{name}]\n{settings}" for name in guest.snapshots)
+    values = {"memory": "2048", **own, **guest.config}
+    notes = f"#{values.pop('description').replace(':', '%3A')}\n" if "description" in values else ""
+    settings = "".join(f"{key}: {value}\n" for key, value in values.items())
+    return notes + settings + "".join(f"\n[{name}]\n{settings}" for name in guest.snapshots)
 
 
 def follow(state: ClusterState, nodes: Path) -> None:

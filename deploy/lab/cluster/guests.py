@@ -7,7 +7,7 @@ import sys
 from contextlib import suppress
 from typing import Any
 
-from deploy.lab.cluster import ha, migration, node_offer, volumes
+from deploy.lab.cluster import ha, migration, node_offer, virtual_machines, volumes
 from deploy.lab.cluster.api_resources import rule_row
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.pvecm import DIED
@@ -21,6 +21,8 @@ class Refused(Exception):
 
 
 def qm(machine: Machine, words: list[str]) -> int:
+    if words[0] in virtual_machines.VERBS:
+        return virtual_machines.qm(machine, words)
     return _run(machine, "qemu", words)
 
 

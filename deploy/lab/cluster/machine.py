@@ -28,7 +28,7 @@ PROGRAMS = (
     *("pvecm", "systemctl", "corosync-quorumtool", "corosync-cfgtool"),
     *("ceph", "ceph-volume", "pveceph"),
     *("free", "perl", "zfs-snapshots"),
-    *("getent", "ha-manager", "ifreload", "ip", "pct", "pvesh", "pvesr", "pveum", "qm", "qmrestore"),
+    *("getent", "ha-manager", "ifreload", "ip", "pct", "pvesh", "pvesm", "pvesr", "pveum", "qm", "qmrestore"),
 )
 CALL_PROGRAM = Path(__file__).with_name("call_program.py")
 

@@ -51,6 +51,7 @@ def storage_rows(state: ClusterState) -> list[dict[str, Any]]:
             "storage": one.storage,
             "node": node,
             "plugintype": one.type,
+            "content": one.content,
             "shared": int(one.shared),
             "status": "available" if state.nodes[node].online else "unknown",
             "maxdisk": one.size,

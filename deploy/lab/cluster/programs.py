@@ -4,7 +4,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from deploy.lab.cluster import ceph, guests, pvecm, volumes
+from deploy.lab.cluster import ceph, guests, pvecm, virtual_machines, volumes
 from deploy.lab.cluster.ha_manager import ha_manager
 from deploy.lab.cluster.locked_file import replace_file
 from deploy.lab.cluster.machine import Machine
@@ -73,6 +73,7 @@ PROGRAMS: dict[str, Callable[[Machine, list[str]], int]] = {
     "pveceph": ceph.pveceph,
     "pvecm": pvecm.run,
     "pvesh": guests.pvesh,
+    "pvesm": virtual_machines.pvesm,
     "pvesr": pvesr,
     "pveum": pveum,
     "qm": guests.qm,

@@ -52,6 +52,7 @@ class Faults:
     peer_no_quorum: bool = False
     firewall_on_after_join: bool = False  # a new node drops connections from unlisted addresses
     config_bump_between: bool = False  # once: config_version changes between addnode and corosync's start
+    volumes_busy: bool = False  # `qm destroy` cannot remove the disks, and only warns
     addnode_errors: dict[str, str] = Factory(dict)  # "invalid corosync.conf", with these details
 
 
@@ -198,6 +199,7 @@ class ClusterState:
     tokens: dict[str, Token] = Factory(dict)  # "user@realm!id"
     users: dict[str, dict[str, list[str]]] = Factory(dict)  # "user@realm": privileges by ACL path
     guests: list[Guest] = Factory(list)
+    orphans: list[str] = Factory(list)  # volumes of guests that were destroyed
     starts: list[int] = Factory(list)  # the guests in the order in which they were started
     ha_resources: list[HaResource] = Factory(list)
     ha_maintenance: list[str] = Factory(list)

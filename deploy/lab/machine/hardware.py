@@ -103,6 +103,7 @@ class Hardware:
     memory: int = 32 << 30
     uefi: bool = True
     """False: the firmware starts the first of `disks`, if that has a boot loader."""
+    secure_boot: bool = False
 
     @nics.validator
     def some_nic(self, attribute: object, value: tuple[Nic, ...]) -> None:

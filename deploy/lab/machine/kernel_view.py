@@ -3,11 +3,13 @@ ROOT/run."""
 
 import re
 import shutil
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
 
 from deploy.lab.machine.hardware import Hardware
 from deploy.lab.machine.root_directory import write_file
+
+SECURE_BOOT = "sys/firmware/efi/efivars/SecureBoot-8be4df61-93ca-11d2-aa0d-00e098032b8c"
 
 _LINK_NAME = re.compile(r"[^\s/:]{1,15}")
 
@@ -24,7 +26,8 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
     for key, value in hardware.bios.items():
         write_file(root / f"sys/class/dmi/id/bios_{key}", f"{value}\n")
     if hardware.uefi:
-        (root / "sys/firmware/efi").mkdir(parents=True)
+        write_file(root / SECURE_BOOT, "\6\0\0\0" + chr(hardware.secure_boot))
+    write_file(root / "dev/kvm", "")
     network = root / "sys/class/net"
     write_file(network / "lo/address", "00:00:00:00:00:00\n")
     pins = {**pins, **_pinned_names(root)}
@@ -39,6 +42,7 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
             if nic.mac == bridged:
                 write_file(network / "vmbr0/address", f"{nic.mac}\n")
                 (network / "vmbr0/brif" / name).mkdir(parents=True)
+                write_file(network / "vmbr0/bridge/vlan_filtering", "0\n")
     for disk in hardware.disks:
         write_file(root / f"sys/class/block/{disk.name}/size", f"{disk.size // 512}\n")
         write_file(root / f"sys/class/block/{disk.name}/queue/rotational", f"{disk.rotational:d}\n")
@@ -55,6 +59,24 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
         for number in range(hardware.threads)
     )
     write_file(root / "proc/cpuinfo", "".join(processors))
+
+
+def write_root_view(root: Path, filesystem: str, raid: str | None, devices: Sequence[str]) -> None:
+    """What `findmnt`, `zpool status` and sysfs say about the root file system."""
+    write_file(root / "run/filesystem", f"{filesystem}\n")
+    if filesystem == "btrfs":
+        write_file(
+            root / f"sys/fs/btrfs/allocation/data/{raid if len(devices) > 1 else 'single'}/used_bytes", "0\n"
+        )
+    if filesystem != "zfs":
+        return
+    parts = [f"{device}{'p' if device[-1].isdigit() else ''}3" for device in devices]
+    width, kind = 2 if raid == "raid10" else len(parts), (raid or "").replace("-", "")
+    rows = ["rpool"]
+    for number, start in enumerate(range(0, len(parts), width)):
+        group = [] if raid == "raid0" else [f"  {kind if 'z' in kind else 'mirror'}-{number}"]
+        rows += [*group, *(f"{'    ' if group else '  '}{part}" for part in parts[start : start + width])]
+    write_file(root / "run/rpool", "config:\n\n" + "".join(f"\t{row}  ONLINE  0  0  0\n" for row in rows))
 
 
 def _pinned_names(root: Path) -> Mapping[str, str]:

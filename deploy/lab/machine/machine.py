@@ -31,7 +31,7 @@ from deploy.lab.machine.hardware import Disk, Hardware, Nic, hostile, in_boot, n
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.installer import Installer, find_iso, find_token, leaked_arguments
 from deploy.lab.machine.ipxe import Boots, Image
-from deploy.lab.machine.kernel_view import write_kernel_view
+from deploy.lab.machine.kernel_view import write_kernel_view, write_root_view
 from deploy.lab.machine.live_system import LiveSystem, Refused, find_settings
 from deploy.lab.machine.old_systems import OldSystems
 from deploy.lab.machine.programs import install_programs
@@ -347,6 +347,7 @@ class Machine:
             "bridged": order.network.nic.mac,
             "disks": [disk.slot for disk in order.disks],
             "zfs": order.filesystem == "zfs",
+            "layout": [order.filesystem, order.raid],
         }
         self._bootable.write_text(json.dumps(boot))
 
@@ -397,6 +398,9 @@ class Machine:
             self._say("cannot import 'rpool': more than one matching pool")
             await trio.sleep_forever()
         write_kernel_view(self.root, self._hardware(), pins=boot["pins"], bridged=boot["bridged"])
+        filesystem, raid = boot.get("layout", ("ext4", None))
+        devices = [disk.device for disk in self._hardware().disks if disk.slot in boot["disks"]]
+        write_root_view(self.root, filesystem, raid, devices)
         system = InstalledSystem(
             root=self.root,
             ip=boot["ip"],

@@ -17,7 +17,7 @@ POWER = "run/initctl"
 _SILENT = (
     *("update-initramfs", "grub-install"),
     *("modprobe", "rmmod", "sysctl", "hostnamectl", "timedatectl"),
-    *("pvesm", "pvenode", "findfs", "mount", "umount", "swapon", "df", "ifquery", "lvs", "lvextend"),
+    *("pvenode", "findfs", "mount", "umount", "swapon", "df", "ifquery", "lvs", "lvextend"),
     *("dkms", "ldconfig", "newaliases", "update-ca-certificates", "locale-gen", "systemd-hwdb", "apt-cache"),
     *("apt-mark", "modinfo"),
     *("apt", "dpkg", "service", "pvesubscription", "debconf-set-selections"),
@@ -40,7 +40,7 @@ done
 _FINDMNT = """\
 on_zfs() { grep -qs root=ZFS= "$PROVD_ROOT/etc/kernel/cmdline"; }
 case "$*" in
-    *" FSTYPE /") on_zfs && echo zfs || echo ext4;;
+    *" FSTYPE /") on_zfs && echo zfs || cat "$PROVD_ROOT/run/filesystem" 2>/dev/null || echo ext4;;
     "-nv -o SOURCE /") on_zfs && echo rpool/ROOT/pve-1 || echo /dev/mapper/pve-root;;
 esac
 """
@@ -57,6 +57,7 @@ exit 1
 # The data disks of the machine, see `data_disks`. A pool that another system has used needs -f.
 _ZPOOL = """\
 [ "$*" != "list -vHP rpool" ] || exec printf '\\t/dev/root\\tONLINE\\n'
+[ "$1 $2" != "status -LP" ] || exec cat "$PROVD_ROOT/run/rpool"
 cd "$PROVD_ROOT/../disks" 2>/dev/null || exit 0
 imported="$PROVD_ROOT/var/lib/zfs/imported"
 mkdir -p "$imported"
@@ -153,6 +154,7 @@ def install_programs(root: Path) -> None:
     bodies["udevadm"] = _UDEVADM
     bodies |= {"zpool": _ZPOOL, "zfs": _ZFS, "vgs": _VGS, "pvs": _VGS, "lsblk": _LSBLK}
     bodies["hostname"] = 'if [ $# -eq 0 ]; then cat "$PROVD_ROOT/etc/hostname"; fi\n'
+    bodies["uname"] = '[ "$*" != -m ] || exec echo x86_64\nexec /bin/uname "$@"\n'
     bodies["lspci"] = 'echo "00:00.0 Host bridge: simulated"\n'
     head = f"#!/bin/sh\nPROVD_ROOT={quote(str(root))}\n"
     programs = {root / "usr/local/bin" / name: body for name, body in bodies.items()}

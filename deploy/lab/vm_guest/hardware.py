@@ -44,6 +44,7 @@ def see(lease: Lease, default_link: str | None = None, sysfs: Path = SYSFS) -> H
         lease=lease,
         **{group: _dmi(sysfs, prefix, keys) for group, (prefix, keys) in _DMI.items()},
         uefi=(sysfs / "firmware/efi").is_dir(),
+        secure_boot=False,
         cpu_model=_cpu_model(),
         cores=os.cpu_count() or 1,
         threads=os.cpu_count() or 1,

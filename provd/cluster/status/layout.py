@@ -26,6 +26,7 @@ T = TypeVar("T")
 PARSER = new_parser(strict=False)
 GIB = 1 << 30
 SYSTEM_PARTITION = 3
+UNREAD_POOL = "provd could not read the layout of the pool"
 
 # This continues the first paragraph of the description in machine.py. Each value is one line.
 READ_LAYOUT = """\
@@ -160,7 +161,7 @@ def _with_zfs(layout: Layout, values: Mapping[str, str], hdsize: float | None) -
     devices = len(re.findall(r";\t +/dev/", status))
     if not vdevs and count in (1, 2):
         raid = "raid0" if count == 1 else "raid1"
-        layout = _differs(layout, f"provd could not read the layout of the pool, and assumes {raid}.")
+        layout = _differs(layout, f"{UNREAD_POOL}, and assumes {raid}.")
     elif (
         re.search(r";\t(logs|cache|spares|special|dedup)\b", status)
         or devices != count

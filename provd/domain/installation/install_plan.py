@@ -95,6 +95,8 @@ class InstallPlan:
     """For the kernel."""
     was_member: bool = False
     """provd has read its running system."""
+    reboot_on_error: bool = True
+    """False: the installer waits in a root shell, with the error on its screen."""
 
     @property
     def fqdn(self) -> str:

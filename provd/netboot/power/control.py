@@ -63,7 +63,7 @@ class PowerControl:
         """In the order in which they are tried. Without settings: Wake-on-LAN, if that is possible."""
         server_type = self.server_types.of(host)
         found: Sequence[PowerDriver] = host.options.power or (server_type.power if server_type else ())
-        if not found and self.find_lan() is not None:
+        if not found and not host.is_test and self.find_lan() is not None:
             found = [WakeOnLan()]
         return [expand(driver, host.hostname, str(host.mac)) for driver in found]
 

@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping, Sequence
 
 from attrs import frozen
 
+from provd.domain.errors import Reason
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation, OperationOptions
 from provd.domain.steps import StepRow
@@ -37,6 +38,8 @@ class Definition:
     on_success: Hook = lambda *_: None
     on_failure: Hook = lambda *_: None
     """Also after a cancellation."""
+    explain: Callable[[Context, Reason], Reason] = lambda _, reason: reason
+    """Completes the reason of a failure or cancellation, after the clean-up."""
     strict: bool = False
     """The operation fails at its end if a step was incomplete."""
 

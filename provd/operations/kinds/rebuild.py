@@ -217,7 +217,7 @@ def _choose_image(change: Change, host: Host, operation: Operation, product: Pro
         )
 
 
-def _in_state(state: State, *taken: Step) -> Phase:
+def in_state(state: State, *taken: Step) -> Phase:
     return Phase(state, MILESTONES[state].title, taken)
 
 
@@ -240,12 +240,12 @@ READY = Phase(State.READY, "Ready")
 REBUILD = Definition(
     phases=[
         Phase("turn", "Prepare to leave", PREPARE),
-        _in_state(State.PXE_READY, leave.LEAVE, boot.BOOT),
-        _in_state(State.PXE_BOOTED, leave.LEAVE_OFFLINE, boot.START_INSTALLER),
-        _in_state(State.INSTALLING, boot.INSTALL),
-        _in_state(State.INSTALLED, boot.START_SYSTEM),
-        _in_state(State.FIRST_BOOT, set_up.LOG_IN, *BEFORE_JOIN),
-        _in_state(State.JOINING, join.JOIN, *AFTER_JOIN),
+        in_state(State.PXE_READY, leave.LEAVE, boot.BOOT),
+        in_state(State.PXE_BOOTED, leave.LEAVE_OFFLINE, boot.START_INSTALLER),
+        in_state(State.INSTALLING, boot.INSTALL),
+        in_state(State.INSTALLED, boot.START_SYSTEM),
+        in_state(State.FIRST_BOOT, set_up.LOG_IN, *BEFORE_JOIN),
+        in_state(State.JOINING, join.JOIN, *AFTER_JOIN),
         READY,
     ],
     on_start=_start,
@@ -258,8 +258,8 @@ REBUILD = Definition(
 REJOIN = evolve(
     REBUILD,
     phases=[
-        _in_state(State.FIRST_BOOT, set_up.LOG_IN, *map(_unless_joined, BEFORE_JOIN)),
-        _in_state(
+        in_state(State.FIRST_BOOT, set_up.LOG_IN, *map(_unless_joined, BEFORE_JOIN)),
+        in_state(
             State.JOINING, _unless_joined(join.JOIN), *map(_start_guests_once, AFTER_JOIN), _AFTER_REPLACEMENT
         ),
         READY,

@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 
 from provd.domain.operations import Kind
-from provd.operations.kinds import guests, inspection, rebuild, removal, repair, replace, update
+from provd.operations.kinds import guests, inspection, rebuild, removal, repair, replace, selftest, update
 from provd.operations.kinds.definition import Definition
 
 KINDS: Mapping[Kind, Definition] = {
@@ -16,6 +16,7 @@ KINDS: Mapping[Kind, Definition] = {
     Kind.PROFILE: repair.PROFILE,
     Kind.REPAIR: repair.REPAIR,
     Kind.GUESTS: guests.GUESTS,
+    Kind.SELFTEST: selftest.SELFTEST,
     Kind.UPDATE: update.UPDATE,
     Kind.RESTART: update.RESTART,
     Kind.MAINTENANCE: update.MAINTENANCE,

@@ -35,6 +35,7 @@ from provd.profile.apply import HostProfiles
 from provd.profile.old_system import OldSystem
 from provd.profile.restore.plan import Plan
 from provd.progress.deadlines import HostDeadlines
+from provd.selftest.machines import SelftestMachines
 from provd.store import leftovers, operations, steps
 from provd.store.cluster import snapshots, updates
 from provd.store.host_changes import Fleet
@@ -72,6 +73,7 @@ class Services:
     member_checks: MemberChecks
     membership_lock: MembershipLock
     disk_wipe: DiskWipe
+    selftest_machines: SelftestMachines
     remove_from_inventory: Callable[[Host], Awaitable[str]]
     """Returns what to report. Raises `InventoryFailed`."""
 

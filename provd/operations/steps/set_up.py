@@ -16,6 +16,7 @@ from provd.profile import steps as profile_steps
 from provd.profile.apply import take_steps
 from provd.profile.network import check_network
 from provd.profile.restore.kernel.next_boot import keep_cards, keep_names
+from provd.store import images
 
 ANSWER_SECONDS = 60.0
 
@@ -29,6 +30,8 @@ async def _log_in(context: Context) -> None:
     if context.has_temporary_key:
         with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
             await context.run("true")
+        if not context.host.is_test:  # A test has more to verify.
+            await context.fleet.store.write(lambda db: images.set_proven(db, context.operation.id))
     else:
         await context.services.admin.cluster(None)  # This finds the member's address.
         await _ask_member(context, "true")

@@ -25,7 +25,7 @@ async def _remove(context: Context) -> None:
 
 def can_retry(context: Context) -> bool:
     """Whether an operation that has ended can be continued without a new installation."""
-    if context.ending is not Outcome.FAILED or context.host.state not in INSTALLED:
+    if context.ending is not Outcome.FAILED or context.host.state not in INSTALLED or context.host.is_test:
         return False
     expiry = context.services.keys.expiry(context)
     return expiry is not None and expiry > now()

@@ -1,6 +1,6 @@
 """Whether there is an installer, and a running member can download it."""
 
-from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
+from provd.domain.checks import Check, Result, blocked, impossible, ok, unknown, warning
 from provd.images.files import IMPORT_AGAIN
 from provd.preflight.facts import ExternalInstaller, Facts
 
@@ -22,6 +22,19 @@ def image(facts: Facts) -> Check:
             )
         case release:
             return ok("image", f"{facts.product.label} {release} will be installed.")
+
+
+def first_use(facts: Facts) -> Check | None:
+    if not facts.image_is_new or facts.member is None or not facts.member.online:
+        return None
+    name = facts.host.hostname
+    return Check(
+        "first use",
+        Result.WARNING,
+        f"provd has never installed this image here. If that fails, {facts.name} has left the cluster.",
+        advice=f"Test it in a virtual machine first: `provd selftest {name}`.",
+        href=f"/images?like={name}#selftest",
+    )
 
 
 def download(facts: Facts) -> Check | None:

@@ -13,13 +13,14 @@ from provd.progress.timeline import MILESTONES
 from provd.store import activity, hosts, operations, profile_steps
 from provd.store.cluster import snapshots
 from provd.store.database import now
-from provd.store.machines import wipes
+from provd.store.machines import selftests, wipes
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.guest_tasks import guest_tasks_view
 from provd.web.hosts.host_views import lacks_password
 from provd.web.operations.installer_log import installer_log_view
 from provd.web.operations.leftovers import leftovers_view
 from provd.web.operations.operation_steps import StepView, phases
+from provd.web.operations.selftests import selftest_view
 from provd.web.operations.system_disks import system_disks_view
 from provd.web.operations.wipe import certificate
 
@@ -43,6 +44,9 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
         "leftovers": leftovers_view(parts, host) if host is not None and newer is None else None,
         "guest_tasks": guest_tasks_view(parts, host) if host and not newer and not operation.active else None,
         "steps": phases(operation, parts.sequencer.rows(operation)),
+        "selftest": read(lambda db: selftest_view(db, selftests.get(db, operation.id)))
+        if operation.kind is Kind.SELFTEST
+        else None,
         "wipe": certificate(operation, wipe) if wipe is not None else None,
         "system_disks": system_disks_view(parts, operation.id),
         "undecided": wipe is not None and wipe.needs_decision,
@@ -98,7 +102,7 @@ def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]
     if operation.ending is Outcome.DONE:
         return [f"{name} keeps working. Guests that have not moved back stay where they are."]
     effects = parts.sequencer.cancel_effects(operation)
-    if host.state not in MILESTONES:
+    if host.state not in MILESTONES or host.is_test:
         return [*effects, TRAITS[operation.kind].stopped.format(host=name)]
     return [
         f"{name} is marked as failed and boots from its local disk.",

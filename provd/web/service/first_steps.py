@@ -26,6 +26,7 @@ class FirstStep(StrEnum):
     ROOT_PASSWORD = "root_password"  # noqa: S105  # a name
     IMAGE = "image"
     MACHINE = "machine"
+    SELFTEST = "selftest"
 
 
 STEPS: Mapping[FirstStep, tuple[str, str]] = {
@@ -34,7 +35,9 @@ STEPS: Mapping[FirstStep, tuple[str, str]] = {
     FirstStep.ROOT_PASSWORD: ("Set the root password of new hosts", "provd settings root-password"),
     FirstStep.IMAGE: ("Download the installer", "provd image download"),
     FirstStep.MACHINE: ("Boot the new machine from the network", "provd machine discovered"),
+    FirstStep.SELFTEST: ("Test the installation (optional)", "provd selftest"),
 }
+OPTIONAL = (FirstStep.CLUSTER, FirstStep.SELFTEST)
 
 IMPORT = ("Import the members of your cluster", "provd cluster import")
 """In place of the connection, if the configuration names a cluster."""
@@ -57,7 +60,7 @@ class FirstStepView(TypedDict):
 
 class FirstStepsView(TypedDict):
     complete: bool
-    """provd can be used without a cluster, so that step does not count."""
+    """provd can be used without a cluster and without a test, so these steps do not count."""
     steps: Sequence[FirstStepView]
 
 
@@ -82,21 +85,23 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
         FirstStep.ROOT_PASSWORD: config.credentials.root_password_hash is not None,
         FirstStep.IMAGE: bool(config.proxmox.installer_url or parts.store.read_cached(images.everything)),
         FirstStep.MACHINE: has_hosts and parts.store.read_cached(_is_in_use),
+        FirstStep.SELFTEST: any(one.proven_by for one in parts.store.read_cached(images.everything)),
     }
     texts = {**STEPS, FirstStep.CLUSTER: IMPORT} if access.exists and not has_hosts else STEPS
     return {
-        "complete": all(is_done for step, is_done in done.items() if step is not FirstStep.CLUSTER),
+        "complete": all(is_done for step, is_done in done.items() if step not in OPTIONAL),
         "steps": [
             {"step": step, "title": title, "command": command, "done": done[step]}
             for step, (title, command) in texts.items()
+            if step is not FirstStep.SELFTEST or access.exists
         ],
     }
 
 
 def _is_in_use(db: Db) -> bool:
-    """Whether somebody has done more than to import members and to inspect machines."""
+    """Whether somebody has done more than to import members, to inspect machines and to test."""
     latest = operations.latest(db, LOOK_BACK)
-    if len(latest) == LOOK_BACK or any(one.kind is not Kind.INSPECTION for one in latest):
+    if len(latest) == LOOK_BACK or any(one.kind not in (Kind.INSPECTION, Kind.SELFTEST) for one in latest):
         return True
     return any(
         host.state is State.REGISTERED and inspections.latest(db, host.id) is None

@@ -416,6 +416,28 @@ class Inspection(Wipe):
         assert len((await self.world.call("GET", f"{HOST}/inspection"))["disks"]) == len(DISKS)
 
 
+class Selftest(Scenario):
+    async def set_up(self):
+        await super().set_up()
+        self.world.hypervisor()
+
+    async def start(self):
+        await self.world.call("POST", "/api/selftests", {"like": NAME}, expect=202)
+
+    async def wait(self, step=None):
+        await super().wait(step)
+        if not self.running:
+            assert [guest.vmid for guest in self.world.cluster.read().guests] == [100, 101]
+            assert self.world.rows("SELECT hostname FROM hosts") == [(NAME,)]
+
+    async def recover(self):
+        last = "SELECT outcome FROM operations ORDER BY id DESC LIMIT 1"
+        if self.world.rows(last) != [("done",)]:
+            await self.start()
+            await self.wait()
+        assert (self.world.rows(last), self.machine.wipes()) == ([("done",)], 0)
+
+
 SCENARIOS = {
     Kind.REBUILD: Rebuild,
     Kind.REJOIN: Rejoin,
@@ -430,4 +452,5 @@ SCENARIOS = {
     Kind.MAINTENANCE: Maintenance,
     Kind.RETURN: Return,
     Kind.GUESTS: Guests,
+    Kind.SELFTEST: Selftest,
 }

@@ -1,0 +1,89 @@
+"""The command for a test installation."""
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import Blocked, WrongUse
+from provd.cli.follow import check_outcome
+from provd.cli.output import complete_host, confirm, output_option, print_checks, print_json, yes_option
+
+PATH = "/api/selftests"
+
+
+@click.command()
+@click.argument("host", required=False, shell_complete=complete_host)
+@click.option("--image", metavar="NAME", help="Default: the one that a rebuild of HOST installs.")
+@click.option(
+    "--on", "node", metavar="NODE", help="Run it there. Default: the one with the most free memory."
+)
+@click.option("--storage", metavar="ID", help="For its disks. Default: the local one with the most room.")
+@click.option("--bridge", metavar="NAME", help="Default: the one in provd's network.")
+@click.option("--vlan", type=int, metavar="ID", help="The VLAN on that bridge.")
+@click.option("--keep", type=int, default=0, metavar="MINUTES", help="Keep a failed machine for its console.")
+@click.option("--dry-run", is_flag=True, help="Only run the checks.")
+@click.option("--wait/--no-wait", "waits", default=True, help="Show the progress until it is done (default).")
+@click.option("--destroy", is_flag=True, help="Start no test, but destroy the machines that tests have kept.")
+@yes_option
+@output_option
+@click.pass_obj
+def selftest(
+    client: Client,
+    /,
+    host: str | None,
+    keep: int,
+    dry_run: bool,
+    waits: bool,
+    destroy: bool,
+    yes: bool,
+    output: str,
+    **choices: str | int | None,
+) -> None:
+    """Test the installation in a throwaway virtual machine.
+
+    The machine gets the firmware mode and the disk layout of HOST, by default of the first node. provd
+    installs it over your network, compares the result, and destroys it. HOST is not changed.
+    """
+    request = {"like": client.host(host)["hostname"] if host else None, "keep_minutes": keep, **choices}
+    if destroy:
+        if dry_run or any(request.values()):
+            raise WrongUse("--destroy takes no other options")
+        _destroy(client, output)
+        return
+    checked = client.post(PATH, request, dry_run=True)
+    if dry_run and output == "json":
+        print_json(checked)
+    else:
+        print_checks(checked["checks"], checked["summary"] or "The test cannot start.", err=not dry_run)
+    if checked["choice"] is None:
+        raise click.exceptions.Exit(Blocked.exit_code)
+    if not dry_run:
+        confirm("Start the test?", yes)
+        _finish(client, client.post(PATH, {**request, **checked["choice"]}), waits, output)
+
+
+def _finish(client: Client, operation: Json, waits: bool, output: str) -> None:
+    number = operation["id"]
+    if waits:
+        from provd.cli.wait import wait
+
+        operation = wait(client, operation)
+    result = client.get(f"{PATH}/{number}")
+    if output == "json":
+        print_json({**operation, "selftest": result})
+    elif not waits:
+        click.echo(f"Started the test. To follow it: provd operation log -f {number}", err=True)
+    elif result["proven"]:
+        for title, lines in (("Proven", result["proven"]), ("Not proven", result["unproven"])):
+            click.echo("\n  - ".join([f"\n{title}:", *lines]))
+    if waits:
+        check_outcome(operation)
+        click.echo(f"\nThe test has passed. {result['machine']}", err=True)
+
+
+def _destroy(client: Client, output: str) -> None:
+    left = [one for one in client.get(PATH)["selftests"] if one["machine_exists"] and one["outcome"]]
+    results = [client.request("DELETE", f"{PATH}/{one['operation_id']}/machine") for one in left]
+    if output == "json":
+        print_json({"selftests": results})
+    else:
+        click.echo("\n".join(one["machine"] for one in results) or "No test has left a machine.")

@@ -1,0 +1,97 @@
+# shellcheck shell=sh
+# Creates, starts and destroys the virtual machine of a test installation. Each action can be repeated.
+# Arguments: the action, the ID, the mark, the beginning of the disks' serial numbers, and those of the action.
+
+action=$1 id=$2 mark=$3 serial=$4
+shift 4
+r="${PROVD_ROOT:-}"
+config="$r/etc/pve/local/qemu-server/$id.conf"
+
+fail() {
+    printf '%s\n' "$*" >&2
+    exit 1
+}
+
+# qm keeps working if provd hangs up. QEMU must not inherit the lock.
+run() {
+    said="$(qm "$@" 2>&1 9<&-)" || fail "qm $1: $(printf '%s\n' "$said" | tail -n 3)"
+}
+
+# The description is a comment at the top of the file.
+is_marked() {
+    sed '/^\[/,$d' "$1" | grep -q "^#.*$mark"
+}
+
+require_own() {
+    [ -e "$config" ] || fail "virtual machine $id is not on this node"
+    is_marked "$config" || fail "virtual machine $id lacks the mark of this test"
+}
+
+# Arguments: the text and the size of the data disk, the options of the disks, --, and the other options.
+# The disks come second, so that none exists before the mark does.
+create() {
+    text=$1 size=$2 disks=
+    shift 2
+    while [ "$1" != -- ]; do
+        disks="$disks $1"
+        shift
+    done
+    shift
+    [ -e "$config" ] || run create "$id" "$@"
+    require_own
+    ! grep -q "serial=${serial}DATA" "$config" || return 0
+    data="$(mktemp "$r/run/provd-selftest.XXXXXX")" || exit
+    trap 'rm -f "$data"' EXIT
+    yes "$text" | head -c "$size" >"$data"
+    [ "$(wc -c <"$data")" = "$size" ] || fail "cannot write $data"
+    set -f
+    # shellcheck disable=SC2086  # The options have no spaces, and the last one ends with import-from=.
+    run set "$id" $disks"$data"
+}
+
+start() {
+    require_own
+    run status "$id"
+    [ "$said" != "status: stopped" ] || run start "$id"
+}
+
+# The argument is the storage.
+destroy() {
+    for found in "$r"/etc/pve/nodes/*/qemu-server/"$id.conf"; do
+        [ -e "$found" ] || continue
+        if ! is_marked "$found"; then
+            echo unmarked
+            return
+        elif [ ! -e "$config" ]; then
+            found="${found%/qemu-server/*}"
+            echo "moved ${found##*/}"
+            return
+        fi
+        # qm would also destroy a disk that somebody has given to this machine.
+        foreign="$(grep -E '^(ide|sata|scsi|virtio|unused|tpmstate)[0-9]+:' "$config" |
+            grep -v -e "serial=$serial" -e media=cdrom | cut -d : -f 1 | sort -u | xargs)"
+        [ -z "$foreign" ] || fail "it has disks that provd did not create: $foreign"
+        run status "$id"
+        [ "$said" = "status: stopped" ] || run stop "$id"
+        run destroy "$id" --purge 1
+        [ ! -e "$config" ] || fail "its configuration still exists"
+    done
+    # qm only warns about a disk that it cannot remove.
+    listed="$(pvesm list "$1" --vmid "$id" 2>&1)" || case "$listed" in
+        "storage '$1' does not exist" | "storage '$1' is not available on node "*) ;;
+        *) fail "cannot look for its disks: $listed" ;;
+    esac
+    left="$(printf '%s\n' "$listed" | awk '$1 ~ /:/ && $3 == "images" { print $1 }' | xargs)"
+    [ -z "$left" ] || fail "its disks still exist: $left. Remove each with \`pvesm free\`"
+}
+
+[ -e "$r/etc/pve/local" ] || fail "/etc/pve is not mounted"
+# An action of an earlier connection may still run.
+exec 9<"$r/run"
+flock -w 100 9 || fail "an earlier command for this machine has not ended"
+case "$action" in
+    create) create "$@" ;;
+    start) start ;;
+    destroy) destroy "$@" ;;
+esac
+echo end
