@@ -1,7 +1,7 @@
 """The doctor inside the daemon: runs the checks one at a time, rate limited, and keeps the last report."""
 
 from collections.abc import Callable, Mapping, Sequence
-from datetime import UTC, datetime
+from datetime import UTC, datetime, timedelta
 from functools import partial
 from ipaddress import IPv4Address, IPv4Network
 from urllib.parse import urlsplit
@@ -10,7 +10,7 @@ import trio
 from attrs import evolve, frozen
 
 from provd.config.provisioning import Config, ProxmoxSection
-from provd.doctor.checks import REMOTE, examine, in_thread, own_address
+from provd.doctor.checks import LISTENING, REMOTE, examine, in_thread, own_address
 from provd.doctor.power import check_power
 from provd.doctor.router_snippets import BootServer, Snippet, snippets
 from provd.doctor.runner import Probe
@@ -23,6 +23,9 @@ from provd.netboot.power.control import PowerControl
 
 PAUSE = 10.0
 """Seconds between two runs: each sends broadcasts to the LAN."""
+
+RECENT = timedelta(minutes=1)
+"""A fault report uses results up to this age."""
 
 USUAL_FILES = {Architecture.BIOS: "undionly.kpxe", Architecture.X64: "snponly.efi"}
 """For router settings when no loader is installed."""
@@ -71,6 +74,8 @@ class Doctor:
             [] if power is None else [Probe(name="power", seconds=REMOTE, run=partial(check_power, power))]
         )
         self._next = -1.0
+        self._passive: Report | None = None
+        self._passive_lock = trio.Lock()
 
     async def examine(self) -> Report:
         """Run all checks now. Raises `Conflict` while they run already, and `TooSoon`. Safe to cancel."""
@@ -80,15 +85,27 @@ class Doctor:
             raise TooSoon(wait)
         self.busy = True
         try:
-            config = evolve(self._config, proxmox=self._cluster()) if self._cluster else self._config
-            checks = await examine(
-                config, self._environ, images=self._images, in_daemon=True, more=self._more
-            )
-            self.last = Report(datetime.now(UTC), checks)
+            self.last = await self._run(LISTENING, self._more)
             return self.last
         finally:
             self.busy = False
             self._next = trio.current_time() + PAUSE
+
+    async def recent(self) -> Report:
+        """The last report if it is recent. Otherwise one without test packet and power drivers."""
+        async with self._passive_lock:
+            for report in (self.last, self._passive):
+                if report is not None and abs(datetime.now(UTC) - report.at) < RECENT:
+                    return report
+            self._passive = await self._run(None, ())
+            return self._passive
+
+    async def _run(self, listening: float | None, more: Sequence[Probe]) -> Report:
+        config = evolve(self._config, proxmox=self._cluster()) if self._cluster else self._config
+        checks = await examine(
+            config, self._environ, images=self._images, listening=listening, in_daemon=True, more=more
+        )
+        return Report(datetime.now(UTC), checks)
 
     async def snippets(self) -> Sequence[Snippet]:
         return await in_thread(router_snippets, self._config, self._loaders, self._loader_url())

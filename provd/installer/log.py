@@ -47,9 +47,13 @@ class InstallerLog:
     """The log proves it."""
 
 
+def remove_secrets(text: str) -> str:
+    return _SECRET.sub("[removed]", text)
+
+
 def clean_log(report: bytes) -> str:
     """The text of a report without secrets and control characters."""
-    text = _SECRET.sub("[removed]", report.decode(errors="replace"))
+    text = remove_secrets(report.decode(errors="replace"))
     lines = (one_line(line.replace("\t", " "), LONGEST_LINE) for line in text.splitlines())
     return "\n".join(lines)[:LONGEST_LOG]
 

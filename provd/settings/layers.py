@@ -142,10 +142,13 @@ def load_settings(file: Path | None, environ: Mapping[str, str]) -> Config:
     return with_stored(load_file(file, environ), environ)
 
 
-def with_stored(config: Config, environ: Mapping[str, str]) -> Config:
-    """The same for the file of `config`, with the settings that the database has now."""
+def with_stored(
+    config: Config, environ: Mapping[str, str], rows: list[settings.StoredSetting] | None = None
+) -> Config:
+    """The same for the file of `config`, with `rows` or else the settings that the database has now."""
     layers = layers_of(config, environ)
-    stored, _ = layers.usable(open_settings(settings.peek(config.paths.database), None))
+    rows = settings.peek(config.paths.database) if rows is None else rows
+    stored, _ = layers.usable(open_settings(rows, None))
     return layers.checked_config(stored) if stored or config.stored else config
 
 

@@ -28,6 +28,12 @@ def _places(key: str, value: object) -> Iterator[tuple[KeyPath, dict[str, Any], 
     yield from ((path, one, name) for path, one, name in found if isinstance(one, dict) and one.get(name))
 
 
+def secrets_in(key: str, value: object) -> list[str]:
+    if key == ROOT_HASH and isinstance(value, str):
+        return [value]
+    return [str(holder[name]) for _, holder, name in _places(key, value)]
+
+
 def masked(key: str, value: object) -> object:
     if key == ROOT_HASH:
         return MASK

@@ -156,6 +156,11 @@ def latest(db: Db, limit: int, *, host_id: HostId | None = None) -> list[Operati
     return [_operation(row) for row in rows]
 
 
+def last_failed(db: Db) -> Operation | None:
+    row = db.execute(f"{_OPERATION} WHERE outcome = 'failed' ORDER BY id DESC LIMIT 1").fetchone()
+    return _operation(row) if row is not None else None
+
+
 def latest_of_each(db: Db, limit: int, host_ids: Iterable[HostId]) -> dict[HostId, list[Operation]]:
     """The latest `limit` operations of each host, newest last."""
     wanted = json.dumps(list(host_ids))
