@@ -41,6 +41,7 @@ from provd.web.machines import boot, boot_files
 from provd.web.operations import api as operations_api
 from provd.web.operations import leftovers, operation, system_disks, wipe
 from provd.web.rendering import Pages
+from provd.web.report import api as report_api
 from provd.web.service import (
     access,
     api_docs,
@@ -122,7 +123,7 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(security.blueprint(parts.config, pages))
     for page in (answer_preview, declared_hosts, leftovers, readiness, status, system_disks, wipe):
         app.register_blueprint(page.blueprint(parts))
-    for page in (edit, health, removal, running_system):
+    for page in (edit, health, removal, report_api, running_system):
         app.register_blueprint(page.blueprint(parts))
     for page in (all_hosts, host, operation, recovery, saved_files):
         app.register_blueprint(page.blueprint(parts, pages))
