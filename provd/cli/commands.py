@@ -15,7 +15,7 @@ from provd.cli.access import session, sign_in, token
 from provd.cli.backup import backup, restore
 from provd.cli.client import Client
 from provd.cli.cluster import cluster
-from provd.cli.doctor import check_config, doctor
+from provd.cli.doctor import check_config, doctor, report
 from provd.cli.errors import EXIT_INTERRUPTED, Blocked, Failed, WrongUse
 from provd.cli.hosts import host, preflight
 from provd.cli.hosts_file import apply, export
@@ -170,6 +170,7 @@ for command in (
     cluster,
     settings,
     doctor,
+    report,
     login,
     logout,
     sign_in,

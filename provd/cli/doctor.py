@@ -1,11 +1,22 @@
-"""`provd doctor` and `provd check-config`, which also work before the first start."""
+"""`provd doctor`, `provd report` and `provd check-config`, which also work before the first start."""
+
+import os
+from contextlib import suppress
+from datetime import UTC, datetime
+from pathlib import Path
 
 import click
 
 from provd.cli.client import Client
-from provd.cli.errors import Blocked, Failed
-from provd.cli.output import output_option, print_checks, print_json
+from provd.cli.errors import Blocked, Failed, Unreachable, WrongUse
+from provd.cli.output import confirm, output_option, print_checks, print_json, yes_option
 from provd.deprecated.fields import findings
+from provd.domain.errors import ConfigError
+from provd.system.files import private_draft
+from provd.web.report import FILE_NAME
+
+REPORT_SECONDS = 60.0
+"""The doctor's checks take up to 20."""
 
 
 @click.command()
@@ -59,6 +70,78 @@ def router_settings(client: Client, name: str) -> str:
         names = ", ".join(known) or "none, because provd's address on the LAN is unknown (pxe.interface)"
         raise Failed(f"Unknown router {name}. Available: {names}")
     return f"{known[name]['router']}: {known[name]['where']}\n\n{known[name]['text']}"
+
+
+@click.command()
+@click.argument("operation", required=False)
+@click.option(
+    "--output",
+    type=click.Path(dir_okay=False, allow_dash=True, readable=False, path_type=Path),
+    metavar="FILE",
+    help="Where to write it; - for stdout. Default: provd-report-TIME.txt in this directory.",
+)
+@yes_option
+@click.pass_obj
+def report(client: Client, operation: str | None, output: Path | None, yes: bool) -> None:
+    """Write one text file for a fault report, without secrets.
+
+    It has the versions, the doctor's results, and an operation with its boot trail, hardware and logs.
+    OPERATION is a number, or the name of a host for its latest one. The default is the newest that failed,
+    else the newest. If provd does not run, the file has what can be read without it.
+    """
+    file = output or Path(FILE_NAME.format(datetime.now(UTC)))
+    to_stdout = file == Path("-")
+    if overwrites := not to_stdout and os.path.lexists(file):
+        if file.is_symlink() or not file.is_file():
+            raise WrongUse(f"{file} is not a regular file. Choose another name with --output")
+        confirm(f"{file} exists. Overwrite it?", yes)
+    text = report_text(client, operation)
+    if to_stdout:
+        click.echo(text, nl=False)
+        return
+    save_report(file, text.encode(), overwrites)
+    summary = text.partition("\n\n")[0].splitlines()[1:]
+    click.echo("\n".join([f"Saved the report to {file}", *summary]), err=True)
+
+
+def report_text(client: Client, operation: str | None) -> str:
+    """From the daemon, or else from this machine's files."""
+    if why := why_unavailable(client):
+        from provd.cli.offline import fault_report
+
+        return fault_report(client.config_file, operation, why)
+    with suppress(Failed):  # It has just run, or the role is `view`. The report has recent results anyway.
+        client.post("/api/doctor")
+    with client.stream("/api/report", REPORT_SECONDS, operation=operation) as response:
+        return response.read().decode()
+
+
+def why_unavailable(client: Client) -> str:
+    """Empty if the daemon answers. Raises for that of another machine, whose files are not here."""
+    try:
+        if client.is_offline:
+            return "provd is not running"
+        # A stream has a short time limit, so this notices a daemon that hangs.
+        with client.stream("/api/doctor"):
+            return ""
+    except ConfigError:
+        return "the command cannot find provd without a valid configuration"
+    except (Unreachable, Failed) as exc:
+        if client.login is not None:
+            raise
+        return exc.message
+
+
+def save_report(file: Path, content: bytes, overwrites: bool) -> None:
+    try:
+        if overwrites:
+            with private_draft(file, content) as draft:
+                draft.replace(file)
+        else:
+            with open(os.open(file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as target:
+                target.write(content)
+    except OSError as exc:
+        raise Failed(f"Cannot write {file}: {exc.strerror}. Choose another place with --output") from exc
 
 
 @click.command("check-config")

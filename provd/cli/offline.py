@@ -21,7 +21,7 @@ from provd.cli.onboarding.credential_files import check_credential_files
 from provd.cluster.credentials.files import credentials_dir
 from provd.config.provisioning import Config, describe
 from provd.daemon import sole_daemon
-from provd.doctor.checks import examine
+from provd.doctor.checks import LISTENING, examine
 from provd.doctor.doctor import router_snippets
 from provd.doctor.storage import check_credentials
 from provd.domain.activity import Event, NewActivity
@@ -45,6 +45,7 @@ from provd.store.restore import KEPT, restore
 from provd.web.http import auth
 from provd.web.http.tls import fingerprint_to_compare
 from provd.web.images import image_view
+from provd.web.report.offline import write_offline
 from provd.web.service.running import read_files
 from provd.wiring import database_path
 
@@ -114,13 +115,28 @@ def check_config(file: Path | None) -> tuple[str, list[Check]]:
 
 def examine_network(file: Path | None, listening: float | None) -> Json:
     """`listening`: seconds to wait for replies; None: send nothing."""
-    config = load_settings(file, os.environ)
+    checks = run_checks(load_settings(file, os.environ), listening)
+    return {"healthy": healthy(checks), "checks": checks_view(checks)}
+
+
+def run_checks(config: Config, listening: float | None) -> list[Check]:
     credentials = credentials_dir(os.environ)
     with as_owner(config.paths.state_dir):  # root can read all files, but provd cannot
         readable = list(check_credentials(config.credentials, credentials))
     found = trio.run(partial(examine, config, os.environ, listening=listening))
-    checks = [*(check for check in found if check.name != "credentials"), *readable]
-    return {"healthy": healthy(checks), "checks": checks_view(checks)}
+    return [*(check for check in found if check.name != "credentials"), *readable]
+
+
+def fault_report(file: Path | None, operation: str | None, why_offline: str) -> str:
+    """Raises `NotFound` for an unknown operation."""
+    return write_offline(
+        file,
+        os.environ,
+        operation,
+        why_offline,
+        checks=partial(run_checks, listening=LISTENING),
+        user=as_owner,
+    )
 
 
 def list_routers(file: Path | None) -> list[Json]:
