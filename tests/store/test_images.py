@@ -1,6 +1,7 @@
 """The images table: unique names, one default, and removal rules."""
 
 import sqlite3
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -9,7 +10,7 @@ from provd.domain.errors import Conflict, NotFound, Reason
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.operations import Kind, Outcome
 from provd.store import hosts, images, operations
-from provd.store.database import Db
+from provd.store.database import Db, migrate, migrations, open_store
 from provd.store.images import Image, NewImage
 
 NOW = datetime(2026, 11, 22, 12, 0, 0, tzinfo=UTC)
@@ -95,3 +96,23 @@ def test_ids_are_not_reused(db: Db) -> None:
     image = add(db, "a")
     images.remove(db, image.id)
     assert add(db, "b").id > image.id
+
+
+def test_earlier_rebuilds_prove_their_images(tmp_path):
+    """After the migration, and also when the ISO is imported again under another name."""
+    path = tmp_path / "provd.db"
+    with closing(sqlite3.connect(path, isolation_level=None)) as db:
+        migrate(db, migrations()[:53])
+        ended = (("rebuild", "done"), ("rebuild", "failed"), ("inspection", "done"))
+        for number, (kind, outcome) in enumerate((*ended, ended[1]), start=1):
+            db.execute(
+                "INSERT INTO images VALUES (?, ?, 'pve', '9.2-1', ?, 1, 0, ?, '2026-01-01T00:00:00.000Z', 0)",
+                (number, f"image{number}", str(number % 3) * 64, "0" * 64),
+            )
+            db.execute(
+                "INSERT INTO operations (hostname, kind, started_by, started_at, finished_at, outcome,"
+                " image_id) VALUES ('pve1', ?, '', '', '', ?, ?)",
+                (kind, outcome, number),
+            )
+    with open_store(path) as store:
+        assert [one.proven_by for one in store.read(images.everything)] == [1, None, None, 1]

@@ -49,7 +49,7 @@ def selftest(
             raise WrongUse("--destroy takes no other options")
         _destroy(client, output)
         return
-    checked = client.post(PATH, request, dry_run=True)
+    checked = client.post(PATH, request, dry_run="true")
     if dry_run and output == "json":
         print_json(checked)
     else:

@@ -2,16 +2,16 @@
 
 from collections.abc import Iterator, Sequence
 
-from provd.domain.hosts import Host, OperationId
+from provd.domain.hosts import Host, Mac, OperationId
 from provd.domain.machines.hardware import Disk, Link
 from provd.domain.machines.machine_contacts import Hop
-from provd.domain.operations import BUILDS, Operation, Outcome
+from provd.domain.operations import BUILDS, Kind, Operation, Outcome
 from provd.domain.text import wording
 from provd.progress.boot_trail import Heard
 from provd.progress.last_attempt import EVENTS, Attempt, last_attempt, passed
 from provd.store import activity, hosts, images, operations, profile_steps, steps
 from provd.store.database import Db
-from provd.store.machines import disk_selections, hardware, identities, inspections, installer_logs
+from provd.store.machines import disk_selections, hardware, identities, inspections, installer_logs, selftests
 from provd.web.hosts.boot_trail import TITLES, stations_of_attempt
 from provd.web.json_views import rfc3339
 from provd.web.operations.log_download import as_text
@@ -42,6 +42,13 @@ def host_of(db: Db, operation: Operation) -> Host:
     if operation.host_id is None:
         raise Missing(f"the host {operation.hostname} was removed")
     return hosts.get(db, operation.host_id)
+
+
+def mac_of(db: Db, operation: Operation) -> Mac:
+    """Raises like `host_of`."""
+    if operation.kind is Kind.SELFTEST:
+        return selftests.get(db, operation.id).test.vm.mac
+    return host_of(db, operation).mac
 
 
 def outcome(db: Db, operation: Operation) -> Iterator[str]:
@@ -78,7 +85,11 @@ def boot_trail(db: Db, operation: Operation, expected: tuple[Hop, ...] | None) -
     if attempt is None or attempt.operation.id != operation.id:
         attempt = Attempt(operation=operation, passed=passed(activity.milestones(db, operation.id, EVENTS)))
     # An operation that failed before any boot was due has missed no step of it.
-    is_due = operation.kind in BUILDS and operation.outcome is Outcome.FAILED and bool(attempt.passed)
+    is_due = (
+        operation.kind in (*BUILDS, Kind.SELFTEST)
+        and operation.outcome is Outcome.FAILED
+        and bool(attempt.passed)
+    )
     for one in stations_of_attempt(attempt, None, expected or (), waits=True):
         if one["at"] is not None:
             times = f" ({one['times']} times)" if one["times"] > 1 else ""
@@ -98,6 +109,14 @@ def machine(db: Db, operation: Operation) -> Iterator[str]:
         seen = selection.seen.disks if selection.seen is not None else selection.installer_disks or ()
         yield from (f"Disk seen in this operation: {one.detailed}" for one in seen)
         yield from (f"Disk selected for the system: {one.described}" for one in selection.chosen)
+    if operation.kind is Kind.SELFTEST:
+        record = selftests.get(db, operation.id)
+        model, place = record.test.model, record.test.place
+        yield f"The {record.machine}, like {model.name}: {model.firmware}, {model.layout}"
+        yield from fields(
+            {"MAC address": record.test.vm.mac, "Network": place.network, "Storage": place.storage}
+        )
+        return
     host = host_of(db, operation)
     yield from fields({"MAC address": host.mac, "Address": host.ip, "Server type": host.server_type})
     yield f"State: {host.state} since {rfc3339(host.state_since)}"

@@ -117,7 +117,7 @@ def _of_operation(sources: Sources, db: Db, operation: Operation) -> Iterator[Se
     def contacts() -> Iterator[str]:
         if isinstance(sources.daemon, Missing):
             raise Missing("only the running daemon has them")
-        return about.contacts(sources.daemon.contacts(about.host_of(db, operation).mac))
+        return about.contacts(sources.daemon.contacts(about.mac_of(db, operation)))
 
     expected = sources.daemon.expected_hops if isinstance(sources.daemon, Daemon) else None
     yield section("Operation", lambda: about.outcome(db, operation))

@@ -1,0 +1,212 @@
+"""A test installation passes only if the new system is right, and changes nothing but its own machine."""
+
+import json
+import tomllib
+
+import pytest
+import trio
+from attrs import evolve
+
+from deploy.lab.homelab import ROOT_PASSWORD_HASH, free_port
+from deploy.lab.machine.machine import Phase
+from endtoend.inventory import TYPE_ID, new_inventory, use_inventory
+from endtoend.selftest.bench import MIRROR
+from provd.system.keys import Seal
+from timeouts import TIMEOUT
+
+
+async def first_use(bench):
+    report = await bench.world.call("POST", "/api/hosts/1/rebuild?dry_run=true", {})
+    return next((check for check in report["checks"] if check["name"] == "first use"), None)
+
+
+async def test_the_command_proves_a_mirror_and_leaves_nothing(bench):
+    await bench.start(MIRROR)
+    nodes = bench.world.member_states()
+    assert "provd selftest pve3" in (await first_use(bench))["advice"]
+    unconfirmed = await bench.command("selftest", "pve3")
+    assert (unconfirmed.status, bench.hypervisor.started) == (2, [])
+
+    ended = await bench.command("selftest", "pve3", "--yes")
+
+    assert ended.status == 0, ended.err
+    proven, _, unproven = ended.out.partition("Not proven:")
+    assert "zfs raid1 on 2 disks" in proven
+    assert "inspection" in proven
+    # The simulated firmware asks for its script directly.
+    for part in ("proxy DHCP", "real firmware", "drivers", "power control", "the join"):
+        assert (part in proven, part in unproven) == (False, True)
+    assert (bench.guests, bench.world.member_states(), bench.node.wipes()) == ([], nodes, 0)
+    assert bench.world.rows("SELECT hostname FROM hosts UNION ALL SELECT mac FROM sightings") == [("pve3",)]
+    assert not list(bench.node.root.glob("run/provd*"))
+    assert ((await bench.image())["proven_by"], await first_use(bench)) == (1, None)
+
+
+@pytest.mark.parametrize(
+    ("firmware", "options", "expected"),
+    [
+        ({"uefi": False}, {"filesystem": "xfs"}, ("BIOS", "xfs on one disk")),
+        (
+            {"secure_boot": True},
+            MIRROR | {"filesystem": "btrfs"},
+            ("UEFI with Secure Boot", "btrfs raid1 on 2 disks"),
+        ),
+        (
+            {},
+            {"filesystem": "zfs", "raid": "raidz-2", "disks": [f"DISK{number}" for number in range(8)]},
+            ("UEFI", "zfs raidz-2 on 4 disks"),
+        ),
+    ],
+)
+async def test_the_machine_is_like_its_model(bench, firmware, options, expected):
+    await bench.start(options, **firmware)
+    over, result = await bench.run(like="pve3")
+    assert over["outcome"] == "done", over["detail"]
+    assert (result["firmware"], result["layout"]) == expected
+
+
+async def test_the_machine_gets_nothing_of_a_real_host(bench):
+    """Its model has an address and a power driver, and hosts go to the inventory."""
+    world, inventory = bench.world, new_inventory()
+    use_inventory(world, inventory, nuc=TYPE_ID)
+    address = {"cidr": "127.77.1.3/24", "gateway": "127.77.1.1", "dns": "127.77.1.1"}
+    plug = {"driver": "http", "on": f"http://127.0.0.1:{free_port()}/on"}
+    await bench.start({"address": address, "power": [plug]})
+    release = trio.Event()
+    bench.hypervisor.prepare = lambda machine: setattr(machine, "before_pveproxy", release.wait)
+    operation = await bench.begin()
+    host = await world.until({"id": operation["host_id"]}, "installed")
+
+    [(sealed,)] = world.rows("SELECT sealed_answer FROM operations")
+    answer = Seal((world.lab.directory / "state/sealing.key").read_bytes()).open(
+        sealed, "operations/1/answer"
+    )
+    assert ROOT_PASSWORD_HASH not in answer.decode()
+    assert tomllib.loads(answer.decode())["network"] == {"source": "from-dhcp"}
+    for path in (
+        "/api/hosts",
+        f"/api/hosts?id={host['id']}",
+        "/api/hosts/export",
+        "/api/hosts/ansible-inventory",
+    ):
+        assert host["hostname"] not in (await world.client.get(path)).raise_for_status().text
+    for method, action in (("PATCH", ""), ("POST", "/power"), ("PUT", "/protection"), ("DELETE", "")):
+        refused = await world.client.request(method, f"/api/hosts/{host['id']}{action}", json={})
+        assert (refused.status_code, "test installation 1" in refused.text) == (409, True)
+    assert (await world.client.get(f"/hosts/{host['id']}")).headers["location"] == "/ops/1"
+    assert (await bench.check())["other test"]["result"] == "blocked"
+
+    await world.call("POST", "/api/operations/1/cancel")
+    assert "host.power" not in await world.events(operation)
+    assert (bench.guests, world.rows("SELECT * FROM registrations")) == ([], [])
+
+
+async def test_a_broken_installer_fails_with_step_and_cause(bench):
+    await bench.start()
+    bench.with_fault(write_error=True)
+
+    ended = await bench.command("selftest", "--yes", "--output", "json")
+
+    over = json.loads(ended.out)
+    assert (ended.status, over["selftest"]["proven"], bench.guests) == (1, [], [])
+    assert "unable to partition harddisk" in over["cause"]
+    assert "Install the system" in over["evidence"][0]
+    assert over["advice"][0].startswith("Usual causes")
+    assert "rebuild" not in over["detail"].lower()
+    assert (await bench.image())["proven_by"] is None
+    report = (await bench.command("report", "--output", "-")).out
+    assert ("Missing" in report, over["selftest"]["mac"] in report) == (False, True)
+
+
+async def test_a_machine_that_never_boots_names_the_network(bench):
+    bench.world.configure(lambda document: document.update(deadlines={"pxe_ready": "1s"}))
+    await bench.start()
+    bench.with_fault(never_powers_on=True)
+    over, _ = await bench.run()
+    assert (over["outcome"], bench.guests) == ("failed", [])
+    assert "VLAN" in over["advice"][0]
+
+
+async def test_a_changed_data_disk_fails_and_ends_the_proof(bench):
+    def damage(machine):
+        with (machine.directory / "disks/sdb/data").open("r+b") as disk:
+            disk.seek(20 << 20)
+            disk.write(b"\0")
+
+    await bench.start()
+    assert (await bench.run())[0]["outcome"] == "done"
+    bench.hypervisor.prepare = damage
+    over, result = await bench.run()
+    assert (over["cause"], result["proven"]) == ("The installation has changed the data disk.", [])
+    assert (await bench.image())["proven_by"] is None
+    assert "Retry" not in over["detail"]
+
+
+async def test_a_data_disk_that_cannot_be_read_is_no_success(bench):
+    await bench.start()
+    bench.hypervisor.prepare = lambda machine: setattr(machine, "before_pveproxy", trio.lowlevel.checkpoint)
+    over, _ = await bench.run()
+    assert (over["outcome"], over["cause"]) == (
+        "failed",
+        "provd could not read from the new system: the data disk.",
+    )
+
+
+async def test_a_question_about_disks_is_a_failure(bench):
+    def lose_disk(machine):
+        machine.hardware = evolve(machine.hardware, disks=machine.hardware.disks[1:])
+
+    await bench.start()
+    bench.hypervisor.prepare = lose_disk
+    over, _ = await bench.run()
+    assert "could not select the disks" in over["cause"]
+
+
+async def test_another_machine_with_its_mac_gets_no_answer_file(bench):
+    def impersonate(machine):
+        machine.hardware = evolve(machine.hardware, system={**machine.hardware.system, "serial": "OTHER123"})
+
+    await bench.start()
+    bench.hypervisor.prepare = impersonate
+    operation = await bench.begin()
+    await bench.world.reported(operation, "host.other_machine")
+    with trio.fail_after(TIMEOUT):
+        await bench.hypervisor.started[0].wait_phase(Phase.INSTALLER_SHELL)
+    assert bench.hypervisor.started[0].wipes() == 0
+
+
+async def test_a_rebuild_proves_its_image(bench):
+    await bench.world.start()
+    _, over = await bench.world.whole_rebuild(bench.world.machine())
+    assert (await bench.image())["proven_by"] == over["id"]
+
+
+async def test_a_dead_node_can_be_the_model(bench):
+    await bench.start()
+    await bench.world.register(bench.world.machine(4), hostname="pve4", options=MIRROR)
+    checks = await bench.check(like="pve4")
+    assert (checks["layout"]["result"], "zfs raid1" in checks["layout"]["message"]) == ("warning", True)
+    assert checks["node"]["message"].startswith("pve3 can")
+
+
+async def test_blocked_and_wrong_requests_start_nothing(bench):
+    await bench.start(memory=6 << 30)
+    blocked = await bench.command("selftest", "--yes")
+    assert (blocked.status, "of memory" in blocked.err) == (3, True)
+    refused = await bench.world.call("POST", "/api/selftests", {}, expect=409)
+    assert [check["name"] for check in refused["checks"]] == ["memory"]
+    for request, status in (
+        ({"node": "pve9"}, 422),
+        ({"vlan": 5}, 422),
+        ({"keep_minutes": 100_000}, 422),
+        ({"like": "pve9"}, 404),
+        ({"image": "none"}, 404),
+        ({"storage": "a; reboot"}, 409),
+    ):
+        await bench.world.call("POST", "/api/selftests", request, expect=status)
+    await bench.world.call("POST", "/api/hosts/1/maintenance", {}, expect=202)
+    await bench.world.until_over({"id": 1})
+    assert (await bench.check(node="pve3"))["node"]["message"] == "pve3 is in maintenance."
+    bench.world.set_faults(peer_no_quorum=True)
+    assert list(await bench.check()) == ["cluster"]
+    assert (bench.guests, bench.world.rows("SELECT * FROM selftests")) == ([], [])

@@ -1,0 +1,95 @@
+"""provd destroys the machine of a test, also later, and never anything else."""
+
+import pytest
+
+from deploy.lab.cluster import ha
+from deploy.lab.cluster.state import Guest
+
+
+@pytest.fixture
+async def kept(bench):
+    """The result of a failed test whose machine stays for an hour."""
+    await bench.start()
+    bench.with_fault(write_error=True)
+    over, result = await bench.run(keep_minutes=60)
+    assert (over["outcome"], result["machine_exists"], bool(result["keep_until"])) == ("failed", True, True)
+    assert result["machine"] in over["evidence"]
+    return result
+
+
+async def destroy(bench, expect=200):
+    return await bench.world.call("DELETE", "/api/selftests/1/machine", expect=expect)
+
+
+async def test_a_kept_machine_ends_with_its_time_also_after_a_crash(bench, kept):
+    assert [guest.status for guest in bench.guests] == ["running"]
+    await bench.world.request_script(kept["mac"])
+    await bench.world.stop()
+    assert bench.world.rows("SELECT mac FROM sightings") == []
+    bench.change_database("UPDATE selftests SET keep_until = '2020-01-01T00:00:00.000Z'")
+    await bench.world.start()
+    await bench.until_gone({"id": 1})
+    assert bench.guests == []
+
+
+async def test_the_command_destroys_a_machine_that_has_moved(bench, kept):
+    with bench.world.cluster.edit() as state:
+        ha.move_guest(state, kept["vmid"], "pve1")
+        state.guests.append(Guest(vmid=100, node="pve1"))
+    assert (await bench.check())["other test"]["result"] == "warning"
+    ended = await bench.command("selftest", "--destroy")
+    assert (ended.status, "on pve1" in ended.out) == (0, True), ended.err
+    assert [guest.vmid for guest in bench.guests] == [100]
+
+
+async def test_a_guest_without_the_mark_stays(bench, kept):
+    """Somebody has restored another guest under its ID. Only a snapshot has the mark."""
+    file = bench.config_file(kept)
+    notes, _, settings = file.read_text().partition("\n")
+    file.write_text(f"{settings}\n[before]\n{notes}\n")
+    assert "lacks the mark" in (await destroy(bench))["machine"]
+    assert [guest.status for guest in bench.guests] == ["running"]
+
+
+async def test_a_machine_with_somebody_elses_disk_stays(bench, kept):
+    file = bench.config_file(kept)
+    before = file.read_text()
+    file.write_text(f"{before}scsi3: local-lvm:vm-{kept['vmid']}-disk-9,size=900G\n")
+    assert "scsi3" in (await destroy(bench, 502))["detail"]
+    assert [guest.status for guest in bench.guests] == ["running"]
+    file.write_text(before)
+    assert (await destroy(bench))["machine_exists"] is False
+
+
+async def test_a_node_that_is_off_delays_the_end(bench, kept):
+    await bench.world.power_off(bench.node)
+    await destroy(bench, 502)
+    assert "could not be destroyed" in (await bench.result({"id": 1}))["machine"]
+    await bench.world.power_on_member(bench.node)
+    await bench.world.restart_killed()
+    await bench.until_gone({"id": 1})
+    assert bench.guests == []
+
+
+async def test_disks_that_stay_are_no_success(bench):
+    await bench.start()
+    bench.world.set_faults(volumes_busy=True)
+    over, result = await bench.run(keep_minutes=60)
+    assert (over["outcome"], result["machine_exists"], result["keep_until"]) == ("failed", True, None)
+    assert f"local-lvm:vm-{result['vmid']}-disk-sata0" in over["detail"]
+
+
+async def test_a_cancelled_test_keeps_nothing(bench):
+    await bench.start()
+    bench.with_fault(never_powers_on=True)
+    operation = await bench.begin(keep_minutes=60)
+    await bench.world.when(lambda: bench.world.call("GET", "/api/operations/1/progress"), boots)
+    await destroy(bench, 409)
+    await bench.world.call("POST", "/api/operations/1/cancel")
+    assert ((await bench.result(operation))["machine_exists"], bench.guests) == (False, [])
+
+
+def boots(progress):
+    return any(
+        row["name"] == "boot" and row["since"] for phase in progress["steps"] for row in phase["steps"]
+    )
