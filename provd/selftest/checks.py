@@ -78,7 +78,7 @@ class CheckedSelftest:
         model, place = test.model, test.place
         return (
             f"provd creates a virtual machine on {place.node}: {size(test.memory_mib << 20)} of memory, "
-            f"disks on {place.storage}, network on {place.network}. It installs {test.image} there like on "
+            f"disks on {place.storage}, network on {place.network}. It installs {test.image} there as on "
             f"{model.name}: {model.firmware}, {model.layout}. Then it destroys the machine."
         )
 

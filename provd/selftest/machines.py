@@ -108,8 +108,8 @@ def fate_of(record: SelftestRecord) -> str:
         return f"Nothing is left of the {record.machine}."
     if record.keep_until is not None:
         return (
-            f"The {record.machine} stays until {record.keep_until:%Y-%m-%d %H:%M} UTC, so that you can open "
-            "its console in Proxmox VE. To destroy it now: `provd selftest --destroy`."
+            f"The {record.machine} was kept, so that you can open its console in Proxmox VE. It ends at "
+            f"{record.keep_until:%Y-%m-%d %H:%M} UTC, or with `provd selftest --destroy`."
         )
     if record.note:
         return f"The {record.machine} could not be destroyed: {record.note}. provd tries again each minute."

@@ -75,7 +75,7 @@ def proof_of(test: Selftest, seen: Collection[Event]) -> Proof:
     """For a test without faults. `seen` are those of `EVENTS` that its operation has logged."""
     model = test.model
     optional = {
-        "provd's proxy DHCP beside your DHCP server": Event.BOOT_DISCOVER in seen,
+        "proxy DHCP beside your DHCP server": Event.BOOT_DISCOVER in seen,
         "the boot loader from provd": Event.BOOT_SHIM in seen or Event.BOOT_LOADER in seen,
         "the inspection of the disks by the live system": Event.HOST_INSPECTED in seen,
     }

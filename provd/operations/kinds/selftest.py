@@ -55,7 +55,7 @@ def _start(
     names = test.vm.system_disks(test.model.disks)
     disk_selections.put(db, operation.id, DiskSelection(names=names, expects_list=expects_list))
     services.keys.create(change, operation)
-    message = f"test installation of {test.image} like on {test.model.name} started by {operation.started_by}"
+    message = f"test installation of {test.image} for {test.model.name} started by {operation.started_by}"
     change.note(NewActivity(event=Event.SELFTEST_STARTED, message=message, host_id=host.id))
 
 
@@ -90,7 +90,7 @@ SELFTEST = Definition(
         in_state(State.INSTALLING, boot.INSTALL),
         in_state(State.INSTALLED, boot.START_SYSTEM),
         in_state(State.FIRST_BOOT, set_up.LOG_IN, selftest.VERIFY),
-        Phase("gone", "Destroy the virtual machine", [selftest.DESTROY_MACHINE]),
+        Phase("destroy", "Destroy the virtual machine", [selftest.DESTROY_MACHINE]),
     ],
     on_start=_start,
     on_run=REBUILD.on_run,

@@ -21,7 +21,7 @@ def test_a_failed_test_keeps_its_machine_and_the_next_one_passes(tmp_path, visit
         page = visit(lab)
         open_page(page, "/hosts/1#rebuild")
         page.locator("[data-check='first use'] a").click()
-        expect(page.locator("#selftest-verdict")).to_contain_text("like on pve3: UEFI, zfs raid1 on 2 disks")
+        expect(page.locator("#selftest-verdict")).to_contain_text("as on pve3: UEFI, zfs raid1 on 2 disks")
         screenshots.look(page, "selftest-dialog")
 
         page.get_by_text("Where it runs").click()
