@@ -95,7 +95,7 @@ async def queries_of(parts: Parts, path: str) -> list[str]:
 
 async def test_the_dashboard_reads_all_hosts_once(parts: Parts) -> None:
     """For the tiles, the numbers and the filters."""
-    assert sum("WHERE hostname >" in text for text in await queries_of(parts, "/")) == 1
+    assert sum("AND hostname >" in text for text in await queries_of(parts, "/")) == 1
 
 
 async def test_other_hosts_do_not_slow_down_requests(parts: Parts) -> None:
