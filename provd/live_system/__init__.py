@@ -14,7 +14,7 @@ machine off; any other restarts it.
 
 `guest/relay.sh` goes on beside the installer. It sends the reports `installer-disks` and `installer-log`.
 When the boot loader starts the installer directly, its initrd has only 2 and 3, without a task, for the
-relay.
+relay. In both cases, `guest/dhcp-patience.sh` raises the installer's DHCP timeout.
 
 To add a task, add a script, and pass its name and variables to `settings_archive`. `guest/functions.sh` has
 functions for all tasks, such as:

@@ -166,6 +166,7 @@ async def test_a_machine_that_passes_its_tests(image: Path, tmp_path: Path) -> N
         variables = installation(image, web) | {"task": "test", "seconds": 5}
         console = await run(image, tmp_path, web, variables, *nvme(tmp_path))
     print(console)
+    assert "the installer keeps its own DHCP timeout" in console
     assert "installer: /init is process 1" in console
     assert f"installer: ISO {sha256(web.files['/proxmox.iso']).hexdigest()}" in console
     assert "installer: files bin dev init proxmox.iso root" in console
@@ -196,15 +197,21 @@ async def test_a_disk_that_is_failing(image: Path, tmp_path: Path) -> None:
 SWITCHING_INIT = b"""\
 #!/bin/busybox sh
 /bin/busybox --install -s /bin
-mkdir /proc /new
+new=/mnt/.installer-mp
+mkdir -p /etc /proc $new
 mount -t proc proc /proc
 for module in /modules/*; do insmod $module; done
-mount -t tmpfs tmpfs /new
-cp -a /bin /stage /new
-exec switch_root /new /stage
+mount -t tmpfs tmpfs $new
+cp -a /bin /stage $new
+mkdir -p $new/etc/dhcp
+printf 'timeout 10;' >$new/etc/dhcp/dhclient.conf
+touch /etc/hostid
+    cp /etc/hostid /mnt/.installer-mp/etc/
+exec switch_root $new /stage
 """
 FAILING_STAGE = b"""\
 #!/bin/sh
+echo dhclient.conf: $(tr '\\n' '|' </etc/dhcp/dhclient.conf)
 mkdir -p /tmp /proc /run/proxmox-installer
 mount -t proc proc /proc
 ip link set eth0 up
@@ -226,7 +233,10 @@ poweroff -f
 
 
 async def test_the_relay_outlives_the_initrd_and_sigterm(image: Path, tmp_path: Path) -> None:
-    """In a direct boot, with an installer that switches its root and fails as the real one does."""
+    """In a direct boot, with an installer that switches its root and fails as the real one does.
+
+    That installer starts with the longer DHCP timeout.
+    """
     with (image / ISO).open("rb") as iso:
         volume = Volume(iso)
         original = b"".join(volume.pieces(inspect(iso).initrd))
@@ -234,7 +244,9 @@ async def test_the_relay_outlives_the_initrd_and_sigterm(image: Path, tmp_path: 
     initrd = CompositeFile((original, gzip.compress(cpio.archive(scripts))), "")
     async with web_server() as web:
         settings = settings_archive({"url": f"http://10.0.2.2:{web.port}", "token": "secret"}, {})
-        print(await boot(image, tmp_path, with_relay(initrd, build_system(), settings)))
+        console = await boot(image, tmp_path, with_relay(initrd, build_system(), settings))
+    print(console)
+    assert "dhclient.conf: timeout 10;|timeout 120;|retry 10;|" in console
     reports = {path: text for path, _, text in web.reports}
     assert reports["/installer-disks"] == '{"network_entries": [], "disks": {}}\n'
     assert parse_log(reports["/installer-log"]).error == "no reply from /?token=[removed]"
