@@ -31,6 +31,10 @@ _FATAL = re.compile(
     re.MULTILINE | re.DOTALL,
 )
 _NO_ANSWER = re.compile(r"^INFO: Fetching answer file via HTTP failed: (.+)", re.MULTILINE)
+# proxmox-fetch-answer logs an error only as its last line. The installer then opens a shell.
+_GAVE_UP = re.compile(r"^ERROR: (.+)", re.MULTILINE)
+# How provd refuses a machine. Before 9.2, the status follows the URL.
+_REFUSED = re.compile(r" 404\b")
 
 
 @frozen(kw_only=True)
@@ -41,8 +45,12 @@ class InstallerLog:
     step: str
     error: str
     """Why the installation failed. Empty: it has not."""
-    answer_error: str
-    """Why the installer got no answer file."""
+    lacks_answer: bool
+    """`error` is why the installer got no answer file.
+
+    A refusal by provd is no error. provd has logged its reason, and the machine can boot again, for example
+    after an operator has selected a disk.
+    """
     wrote_nothing: bool
     """The log proves it."""
 
@@ -70,15 +78,23 @@ def parse_log(text: str) -> InstallerLog:
         percent, step = 100, "done"
     elif main and not error and start.strip() == EXITED:
         error = "it ended without a message. The machine may have too little memory"
+    # Somebody at the console can start the installation after all.
+    answer_error = "" if MAIN in files else _answer_error(files.get(FETCH, ""))
     has_begun = bool(steps) or COMMANDS in files or "INFO: Calling low-level installer" in main
     return InstallerLog(
         files=files,
         percent=percent,
         step=step,
-        error=error,
-        answer_error=_first(_NO_ANSWER, files.get(FETCH, "")),
+        error=error or answer_error,
+        lacks_answer=bool(answer_error),
         wrote_nothing=main.startswith("INFO: Starting auto installer") and not has_begun,
     )
+
+
+def _answer_error(fetch: str) -> str:
+    """Empty while the installer still tries."""
+    last_words, cause = _first(_GAVE_UP, fetch), _first(_NO_ANSWER, fetch)
+    return "" if not last_words or _REFUSED.search(cause) else cause or last_words
 
 
 def _first(pattern: re.Pattern[str], text: str) -> str:

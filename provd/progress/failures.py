@@ -38,7 +38,8 @@ def explain(
     milestone = MILESTONES.get(ended_in) if ended_in is not None else None
     unchanged = milestone.left if milestone is not None else (TRAITS[operation.kind].stopped,)
     left = [sentence.format(host=operation.hostname) for sentence in unchanged]
-    if installer_failed and ended_in is State.INSTALLING and operation.outcome is Outcome.FAILED:
+    in_installer = ended_in in (State.PXE_BOOTED, State.INSTALLING)
+    if installer_failed and in_installer and operation.outcome is Outcome.FAILED:
         left = []  # The reason says what the log shows about the disks.
     if wipe is not None and wipe.ordered_at is not None:
         left = list(erased_data(wipe)) or left

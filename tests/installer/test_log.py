@@ -70,3 +70,25 @@ def test_what_a_log_proves(main, percent, error, wrote_nothing):
 )
 def test_an_installer_that_ends_before_it_is_done_has_failed(main, failed):
     assert bool(parse_log(f"{EXITED}\n==> {MAIN} <==\n{main}").error) is failed
+
+
+NO_ANSWER = "INFO: Fetching answer file via HTTP failed: "
+ABORTING = "\nERROR: Aborting: Could not find any answer file!"
+
+
+@pytest.mark.parametrize(
+    ("fetch", "error"),
+    [
+        (f"{NO_ANSWER}io: Network is unreachable{ABORTING}", "io: Network is unreachable"),
+        (f"{NO_ANSWER}http error: 502 Bad Gateway: <p>\n</p>{ABORTING}", "http error: 502 Bad Gateway: <p>"),
+        (f"{NO_ANSWER}http://192.0.2.5:404/: timed out{ABORTING}", "http://192.0.2.5:404/: timed out"),
+        ("ERROR: Failed to parse the mode file", "Failed to parse the mode file"),
+        (f"{NO_ANSWER}no last line yet", ""),
+        (f"{NO_ANSWER}http error: 404 Not Found: nothing here{ABORTING}", ""),
+        (f"{NO_ANSWER}http://192.0.2.5/answer: status code 404{ABORTING}", ""),
+        (f"{NO_ANSWER}started by hand afterwards{ABORTING}\n==> {MAIN} <==\n{WORKING}", ""),
+    ],
+)
+def test_only_the_final_failure_to_get_the_answer_file_is_an_error(fetch: str, error: str) -> None:
+    log = parse_log(clean_log(f"==> {FETCH} <==\n{fetch}\n".encode()))
+    assert (log.error, log.lacks_answer) == (error, bool(error))

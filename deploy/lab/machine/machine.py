@@ -199,8 +199,7 @@ class Machine:
             try:
                 return await self._install(boots, relay)
             except InstallerRefused as refusal:
-                if not isinstance(refusal, AnswerNotFetched):
-                    await relay.log(f"ERROR: Installation failed: {refusal}")
+                await relay.log_failure(refusal)
                 self.shell_reason = str(refusal)
                 self._enter(Phase.INSTALLER_SHELL, f"Installation aborted - {refusal}")
                 await trio.sleep_forever()
@@ -284,6 +283,8 @@ class Machine:
             raise InstallerRefused("the graphical installer waits for input")
         installer = Installer(hardware=hardware, release=self.release, source_ip=self.ip, say=self._say)
         await relay.send_disks(hardware, self.boot_order.network_entries)
+        if faults.port_forwards_late:
+            raise AnswerNotFetched("io: Network is unreachable (os error 101)")
         order = await installer.fetch_order(
             f"{self.public_url}/api/boot/answer",
             token=find_token(boots),

@@ -6,7 +6,7 @@ from contextlib import suppress
 
 from attrs import field, frozen
 
-from deploy.lab.machine.errors import InstallerRefused
+from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.hardware import Hardware
 from deploy.lab.machine.requests import request
 
@@ -15,6 +15,15 @@ def udev_file(hardware: Hardware) -> str:
     """/run/proxmox-installer/run-env-udev.json"""
     disks = {str(index): disk.udev for index, disk in enumerate(hardware.disks)}
     return json.dumps({"disks": disks, "nics": {nic.name: nic.udev for nic in hardware.nics}}) + "\n"
+
+
+def fetch_log(error: AnswerNotFetched) -> str:
+    """/tmp/fetch_answer.log of an installer that has given up."""
+    return (
+        "INFO: Fetching answer file in mode Http:\n"
+        f"INFO: Fetching answer file via HTTP failed: {error}\n"
+        "ERROR: Aborting: Could not find any answer file!\n"
+    )
 
 
 @frozen
@@ -31,6 +40,12 @@ class Relay:
     async def log(self, *lines: str) -> None:
         self._lines.extend(lines)
         await self._send("installer-log", "\n".join(["==> auto_installer.log <==", *self._lines, ""]))
+
+    async def log_failure(self, error: InstallerRefused) -> None:
+        if isinstance(error, AnswerNotFetched):
+            await self._send("installer-log", f"==> fetch_answer.log <==\n{fetch_log(error)}")
+        else:
+            await self.log(f"ERROR: Installation failed: {error}")
 
     async def _send(self, kind: str, body: str) -> None:
         """The installer goes on whatever provd responds."""

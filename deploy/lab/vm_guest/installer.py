@@ -12,9 +12,9 @@ from pathlib import Path
 import trio
 
 from deploy.lab.machine.answer_rules import InstallOrder
-from deploy.lab.machine.errors import InstallerRefused
+from deploy.lab.machine.errors import AnswerNotFetched, InstallerRefused
 from deploy.lab.machine.installer import Installer, leaked_arguments
-from deploy.lab.machine.relay import udev_file
+from deploy.lab.machine.relay import fetch_log, udev_file
 from deploy.lab.machine.reports import install_report
 from deploy.lab.machine.root_directory import make_host_keys
 from deploy.lab.vm_guest import disk
@@ -49,7 +49,11 @@ async def install() -> int:
         say=say,
     )
     say(f"requests the answer file from {url}")
-    order = await installer.fetch_order(url, token=token, pin=pin)
+    try:
+        order = await installer.fetch_order(url, token=token, pin=pin)
+    except AnswerNotFetched as error:
+        _publish("tmp/fetch_answer.log", fetch_log(error))
+        raise
     say(f"received the answer file for {order.fqdn} on {', '.join(disk.device for disk in order.disks)}")
     first_boot = None if order.first_boot is None else await installer.fetch_first_boot(order.first_boot)
     try:

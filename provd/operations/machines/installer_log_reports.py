@@ -2,7 +2,7 @@
 
 from attrs import field, frozen
 
-from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import CannotInstall, MachineRefused
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import State
@@ -39,7 +39,9 @@ class InstallerLogReports:
         await self.fleet.change(lambda change: installer_logs.put(change.db, operation.id, text))
         if (row := _news(host.id, before, log)) is not None and self._rows.allows(operation.id):
             await self.fleet.note(row)
-        if log.error and host.state is State.INSTALLING:
+        if log.lacks_answer and host.state in (State.PXE_BOOTED, State.INSTALLING):
+            await self.runner.fail(operation.id, _no_answer(host.hostname, log))
+        elif log.error and host.state is State.INSTALLING:
             await self.runner.fail(operation.id, _failure(host.hostname, log))
 
     def _is_installer(self, active: ActiveHost, address: str) -> bool:
@@ -52,18 +54,27 @@ class InstallerLogReports:
 
 
 def _news(host_id: HostId, before: InstallerLog, log: InstallerLog) -> NewActivity | None:
-    # provd has logged its own reason for a 404. The rebuild goes on: the machine can boot again.
-    if log.answer_error not in ("", before.answer_error) and " 404" not in log.answer_error:
-        level, message = Level.WARNING, f"the installer got no answer file: {log.answer_error}"
-    elif _row_number(log) > _row_number(before):
-        level, message = Level.INFO, f"installer at {log.percent}%: {log.step}".removesuffix(": ")
-    else:
+    if _row_number(log) <= _row_number(before):
         return None
-    return NewActivity(event=Event.INSTALLER_PROGRESS, message=message, level=level, host_id=host_id)
+    message = f"installer at {log.percent}%: {log.step}".removesuffix(": ")
+    return NewActivity(event=Event.INSTALLER_PROGRESS, message=message, host_id=host_id)
 
 
 def _row_number(log: InstallerLog) -> int:
     return -1 if log.percent is None else log.percent // PERCENT_PER_ROW
+
+
+def _no_answer(hostname: str, log: InstallerLog) -> CannotInstall:
+    return CannotInstall(
+        f"The installer got no answer file: {log.error}",
+        evidence=[f"It has not touched any disk of {hostname}, and waits in a shell."],
+        advice=[
+            "Usual causes: the switch port forwards late, so make it an edge port (PortFast); the DHCP "
+            "server did not answer; another network card got its address first, and cannot reach provd; or "
+            "provd was not running.",
+            "Fix the cause, rebuild the host, and restart the machine.",
+        ],
+    )
 
 
 def _failure(hostname: str, log: InstallerLog) -> CannotInstall:

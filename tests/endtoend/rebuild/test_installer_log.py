@@ -22,3 +22,16 @@ async def test_a_failed_installation_fails_the_rebuild(world: World, direct_boot
     assert "Calling low-level installer" in page
     assert "after it began to erase" in page
     assert "may still be running" not in page
+
+
+async def test_an_installer_without_its_answer_file_fails_the_rebuild(world: World) -> None:
+    await world.start()
+    machine = world.machine()
+    machine.faults.port_forwards_late = True
+    _, over = await world.whole_rebuild(machine)
+    assert over["cause"] == "The installer got no answer file: io: Network is unreachable (os error 101)"
+    assert machine.wipes() == 0
+    page = (await world.client.get(f"/ops/{over['id']}")).text
+    assert "edge port (PortFast)" in page
+    assert "has not touched any disk" in page
+    assert "An installer that is starting" not in page

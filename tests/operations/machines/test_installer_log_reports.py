@@ -12,6 +12,10 @@ parts = test_installer_requests.parts
 
 ADDRESS = "192.0.2.9"
 START = "==> auto_installer.log <==\nINFO: Starting auto installer\n"
+GAVE_UP = (
+    "==> fetch_answer.log <==\nINFO: Fetching answer file via HTTP failed: timeout: global\n"
+    "ERROR: Aborting: Could not find any answer file!\n"
+)
 
 
 async def send(parts, host, text, address=ADDRESS):
@@ -34,17 +38,23 @@ async def test_only_the_machine_with_the_answer_file_fails_the_rebuild(parts):
     assert "before it wrote to a disk" in over.reason.evidence[0]
 
 
+async def test_an_answer_file_that_was_sent_but_got_lost_fails_the_rebuild(parts):
+    host = await start_rebuild(parts)
+    await parts.installer_requests.answer(posted(MAC), ADDRESS)
+    with pytest.raises(MachineRefused):
+        await send(parts, host, GAVE_UP, "192.0.2.66")
+    over = await send(parts, host, GAVE_UP)
+    assert over.reason.cause == "The installer got no answer file: timeout: global"
+    assert "has not touched any disk" in over.reason.evidence[0]
+
+
 async def test_only_news_become_activity_rows(parts):
     host = await start_rebuild(parts)
-    no_answer = "==> fetch_answer.log <==\nINFO: Fetching answer file via HTTP failed: "
-    for error in ("http status: 404", "timeout", "timeout"):
-        await send(parts, host, no_answer + error)
     await parts.installer_requests.answer(posted(MAC), ADDRESS)
     for percent in (2, 2, 9, 51, 55):
         operation = await send(parts, host, f"{START}INFO: progress {percent:5.1f} % - working")
     rows = parts.store.read(lambda db: activity.milestones(db, operation.id, [Event.INSTALLER_PROGRESS]))
     assert [row.message for row in rows] == [
-        "the installer got no answer file: timeout",
         "installer at 2%: working",
         "installer at 51%: working",
     ]
