@@ -187,6 +187,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             last_guests=connection.last_guests,
             absences=gate.reader,
             boot_mode=installer_access.boot_mode,
+            image_processor=installer_access.processor,
             access=access,
             protection=protection,
             power=power,

@@ -12,6 +12,8 @@ from deploy.lab.iso9660 import iso_image
 
 KERNEL = "7.0.2-6-pve"
 INFO = "PRODUCT='pve'\nPRODUCTLONG='Proxmox VE'\nRELEASE='9.2'\nISORELEASE='1'\nISONAME='proxmox-ve'\n"
+ARM64_KERNEL = b"MZ".ljust(0x3C, b"\0") + struct.pack("<I4sH", 0x40, b"PE", 0xAA64)
+"""The header of an EFI program."""
 PROGRAMS = ("blkid", "busybox", "hdparm", "memtester", "nvme", "smartctl")
 """Debian's packages with them are often not installed."""
 
@@ -20,11 +22,11 @@ def write_installer_iso(target: Path) -> None:
     target.write_bytes(installer_iso("9.2"))
 
 
-def installer_iso(release: str) -> bytes:
+def installer_iso(release: str, *, arm64: bool = False) -> bytes:
     files = {
         "/.cd-info": INFO.replace("9.2", release).encode(),
         "/auto-installer-capable": b"",
-        "/boot/linux26": _kernel(),
+        "/boot/linux26": ARM64_KERNEL if arm64 else _kernel(),
         "/boot/initrd.img": b"an initrd\n",
         f"/proxmox/packages/proxmox-kernel-{KERNEL}-signed_{KERNEL}_amd64.deb": _kernel_package(),
     }

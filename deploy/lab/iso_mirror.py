@@ -16,6 +16,7 @@ Reply = tuple[int, Mapping[str, str], bytes]
 @cache
 def files() -> dict[str, bytes]:
     isos = {f"proxmox-ve_{release}-1.iso": installer_iso(release) for release in RELEASES}
+    isos["proxmox-ve_9.2-1-arm64.iso"] = installer_iso("9.2", arm64=True)
     sums = "".join(f"{sha256(content).hexdigest()}  {name}\n" for name, content in isos.items())
     return isos | {"SHA256SUMS": sums.encode()}
 

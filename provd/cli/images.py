@@ -13,6 +13,7 @@ from provd.cli.client import Client, Json
 from provd.cli.errors import EXIT_INTERRUPTED, Failed, WrongUse
 from provd.cli.output import confirm, minute, output_option, print_json, print_table, yes_option
 from provd.domain.installation.products import Product
+from provd.domain.machines.processors import Processor
 from provd.domain.text.wording import duration, size
 from provd.images.import_progress import Progress
 
@@ -65,6 +66,11 @@ def list_images(client: Client, output: str) -> None:
 @image.command()
 @click.argument("what", metavar="[RELEASE | URL]", required=False)
 @click.option("--product", type=click.Choice([product.value for product in Product]), help="Default: pve.")
+@click.option(
+    "--processor",
+    type=click.Choice([one.value for one in Processor]),
+    help="Default: the cluster's, or amd64.",
+)
 @click.option("--sha256", metavar="HEX", help="The checksum of the file at a URL.")
 @click.option("--name", metavar="NAME", help="Default: the name of the release, like proxmox-ve_9.2-1.")
 @click.option("--default", "make_default", is_flag=True, help="Make it the default for its product.")
@@ -74,6 +80,7 @@ def download(
     client: Client,
     what: str | None,
     product: str | None,
+    processor: str | None,
     sha256: str | None,
     name: str | None,
     make_default: bool,
@@ -86,13 +93,27 @@ def download(
     """
     if only_list:
         rows = [
-            (one["product"], one["release"], "imported" if one["image"] else "", one["recommended"] or "")
+            (
+                one["product"],
+                one["release"],
+                "imported" if one["image"] else "",
+                one["recommended"] or "",
+                one["processor"],
+            )
             for one in client.get("/api/images/mirror/isos")["isos"]
-            if product in (None, one["product"])
+            if product in (None, one["product"]) and processor in (None, one["processor"])
         ]
-        print_table(("product", "release", "", "recommended"), rows, none="The mirror has no such ISO")
+        print_table(
+            ("product", "release", "", "recommended", "processor"), rows, none="The mirror has no such ISO"
+        )
         return
-    wanted = {"product": product, "sha256": sha256, "name": name, "default": make_default}
+    wanted = {
+        "product": product,
+        "processor": processor,
+        "sha256": sha256,
+        "name": name,
+        "default": make_default,
+    }
     wanted["url" if "/" in (what or "") else "release"] = what
     if "url" in wanted and not sha256:
         raise WrongUse("A URL needs --sha256, because provd verifies every file that it downloads")

@@ -16,6 +16,7 @@ from provd.domain.errors import BadImage, Invalid, NotFound
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.installation.boot_mode import BootMode
 from provd.domain.lifecycle import Boots
+from provd.domain.machines.processors import KERNEL_START, Processor, processor_of_kernel
 from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
 from provd.images.composite_file import CompositeFile
@@ -87,6 +88,16 @@ class InstallerAccess:
         if can_start_live(directory, self.live_system):
             return BootMode.LIVE
         return BootMode.RELAY if can_start_relay(directory, self.live_system) else BootMode.PLAIN
+
+    def processor(self, image: Image | None) -> Processor | None:
+        """What the installer of a rebuild with this image runs on. None: unknown."""
+        if image is None or self._elsewhere:
+            return None
+        try:
+            with (self._directory / image.name / KERNEL).open("rb") as kernel:
+                return processor_of_kernel(kernel.read(KERNEL_START))
+        except OSError:
+            return None  # the check `image` reports it
 
     def boot_mode_of(self, operation: Operation) -> BootMode:
         return self.boot_mode(self._fleet.store.read(lambda db: _image_of(db, operation.id)))

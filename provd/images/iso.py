@@ -13,6 +13,7 @@ from attrs import frozen
 
 from provd.domain.errors import BadImage
 from provd.domain.installation.products import LABELS, UNSUPPORTED, Product, installer_release
+from provd.domain.machines.processors import Processor, processor_of_kernel
 from provd.domain.text.untrusted_json import one_line
 from provd.images.installer_mode import MODE_FILE_SIZE, version_of
 from provd.images.iso9660 import Entry, Patch, Volume
@@ -81,12 +82,14 @@ def inspect(file: BinaryIO) -> ProxmoxIso:
             raise BadImage(f"the image has no {mark}. It is not an original Proxmox installer")
     patches, mode_offset = volume.plan_file(MODE_FILE, MODE_FILE_IDENTIFIER, PLACEHOLDER)
     iso_name = info.get("ISONAME", "")
+    kernel = _boot_file(volume, KERNEL)
+    processor = processor_of_kernel(next(volume.pieces(kernel))) or Processor.AMD64
     return ProxmoxIso(
-        name=f"{iso_name if WORD.fullmatch(iso_name) else 'proxmox-ve'}_{release}",
+        name=f"{iso_name if WORD.fullmatch(iso_name) else 'proxmox-ve'}_{release}{processor.suffix}",
         product=product,
         release=release,
         size=volume.file_size,
-        kernel=_boot_file(volume, KERNEL),
+        kernel=kernel,
         initrd=_boot_file(volume, INITRD),
         patches=patches,
         mode_offset=mode_offset,

@@ -4,13 +4,14 @@ A mirror is one directory. Its file SHA256SUMS lists the ISOs of all products, a
 """
 
 import re
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 import trio
 from attrs import frozen
 
 from provd.domain.errors import DownloadFailed, Invalid, NotFound
 from provd.domain.installation.products import UNSUPPORTED, Product, installer_release
+from provd.domain.machines.processors import Processor
 from provd.images.fetch import body_of, request
 from provd.images.installer_mode import version_of
 from provd.system.http_client import HTTPError, describe_failure, open_client
@@ -24,8 +25,10 @@ PRODUCTS = {
     "proxmox-mail-gateway": Product.PMG,
     "proxmox-datacenter-manager": Product.PDM,
 }
-LINE = re.compile(r"([0-9A-Fa-f]{64})\s+\*?(?:\./)?([a-z-]+)_([0-9]{1,3}\.[0-9]{1,3}-[0-9]{1,3})\.iso")
-"""Test releases and ISOs for ARM have a suffix, and do not match."""
+LINE = re.compile(
+    r"([0-9A-Fa-f]{64})\s+\*?(?:\./)?([a-z-]+)_([0-9]{1,3}\.[0-9]{1,3}-[0-9]{1,3})(-arm64)?\.iso"
+)
+"""Test releases have another suffix, and do not match."""
 OLDEST_INSTALLER = (8, 4)
 
 LARGEST_LIST = 1 << 20
@@ -39,6 +42,7 @@ class Published:
     """Like proxmox-ve_9.2-1."""
     product: Product
     release: str
+    processor: Processor
     sha256: str
     url: str
 
@@ -69,14 +73,22 @@ def parse_sums(text: str, mirror: str) -> list[Published]:
     for line in text.splitlines():
         if (match := LINE.fullmatch(line.strip())) is None or match[2] not in PRODUCTS:
             continue
-        product, release, name = PRODUCTS[match[2]], match[3], f"{match[2]}_{match[3]}"
+        processor = Processor.ARM64 if match[4] else Processor.AMD64
+        product, release, name = PRODUCTS[match[2]], match[3], f"{match[2]}_{match[3]}{processor.suffix}"
         installer = installer_release(product, version_of(release))
         if installer != UNSUPPORTED and installer >= OLDEST_INSTALLER:
             url = f"{mirror}/{name}.iso"
             found.append(
-                Published(name=name, product=product, release=release, sha256=match[1].lower(), url=url)
+                Published(
+                    name=name,
+                    product=product,
+                    release=release,
+                    processor=processor,
+                    sha256=match[1].lower(),
+                    url=url,
+                )
             )
-    return sorted(found, key=lambda iso: iso.numbers, reverse=True)
+    return sorted(found, key=lambda iso: (iso.numbers, iso.processor is Processor.AMD64), reverse=True)
 
 
 async def read_mirror(mirror: str) -> list[Published]:
@@ -105,27 +117,37 @@ def choose(
     product: Product,
     *,
     release: str | None = None,
+    processor: Processor | None = None,
     cluster: str | None = None,
+    processors: Collection[Processor] = (),
 ) -> Choice:
-    """The newest ISO of `release`, or else the closest one to the cluster's. Raises `NotFound`."""
-    offered = [iso for iso in published if iso.product is product]
+    """The newest ISO of `release`, or else the closest one to the cluster's. Raises `NotFound`.
+
+    `processors` are those that its members have reported. If they agree, that is the default for `processor`.
+    """
+    theirs = set(processors if product is Product.PVE else ())
+    processor = processor or (next(iter(theirs)) if len(theirs) == 1 else Processor.AMD64)
+    offered = [iso for iso in published if iso.product is product and iso.processor is processor]
 
     def newest(prefix: tuple[int, ...]) -> Published | None:
         return next((iso for iso in offered if iso.numbers[: len(prefix)] == prefix), None)
 
     if not offered:
-        raise NotFound(f"the mirror has no ISO of {product.label} that provd can install")
+        raise NotFound(f"the mirror has no ISO of {product.label} for {processor} that provd can install")
     if release is not None:
         if (iso := newest(numbers_of(release))) is None:
             raise NotFound(
-                f"the mirror has no {product.label} {release} that provd can install. "
+                f"the mirror has no {product.label} {release} for {processor} that provd can install. "
                 f"It has {', '.join(iso.release for iso in offered)}"
             )
         return Choice(iso, f"the newest ISO of {release}")
     if cluster is None or product is not Product.PVE:
         return Choice(offered[0], "the newest release")
     if iso := newest(numbers_of(cluster)[:2]):
-        return Choice(iso, f"matches the cluster's {cluster}")
+        if theirs == {processor}:
+            return Choice(iso, f"matches the cluster's {cluster}")
+        doubt = f"it runs on {' and '.join(sorted(theirs))}" if theirs else "its processor is unknown"
+        return Choice(iso, f"for {processor}; the cluster has {cluster}, but {doubt}")
     # A cluster should not mix major releases (pvecm(1)).
     iso = newest(numbers_of(cluster)[:1]) or offered[0]
     return Choice(iso, f"the mirror has no ISO for the cluster's {cluster}")

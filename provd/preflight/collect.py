@@ -23,6 +23,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.installation.boot_mode import BootMode
 from provd.domain.installation.restore import Restore
 from provd.domain.machines.power import PowerDriver, PowerFailed
+from provd.domain.machines.processors import Processor
 from provd.domain.text.secrets import Secret
 from provd.installer.plan import plan_or_reason
 from provd.netboot.power.control import PowerControl
@@ -79,6 +80,7 @@ class Preflight:
         members: MemberMachines,
         reader: MemberReader,
         boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
+        image_processor: Callable[[Image | None], Processor | None] = lambda image: None,
         strangers: Strangers | None = None,
     ) -> None:
         self._config = config
@@ -96,6 +98,7 @@ class Preflight:
         self._reader = reader
         self._restoration = restoration
         self._boot_mode = boot_mode
+        self._image_processor = image_processor
         self._strangers = strangers
 
     async def collect(
@@ -209,6 +212,7 @@ class Preflight:
             image=ExternalInstaller(elsewhere) if elsewhere else image.release if image else None,
             image_is_new=not elsewhere and image is not None and image.proven_by is None,
             boot_mode=self._boot_mode(image),
+            image_processor=self._image_processor(image),
             public_url=self._config.server.public_url,
             network_confirmed=self._config.network_confirmed,
             hardware=told.hardware if told is not None else None,

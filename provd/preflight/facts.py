@@ -22,6 +22,7 @@ from provd.domain.installation.profile import NO_PROFILE, Profile
 from provd.domain.installation.restore import Restore
 from provd.domain.machines.hardware import Disk, Hardware
 from provd.domain.machines.power import PowerDriver
+from provd.domain.machines.processors import Processor
 from provd.domain.operations import Guests
 from provd.domain.text.wording import listed as listed
 from provd.preflight.comeback import Comeback
@@ -105,6 +106,7 @@ class Facts(AbsenceFacts):
     """The release to be installed, e.g. `9.2-1`. None: there is no image."""
     image_is_new: bool = False
     """provd has never installed it successfully."""
+    image_processor: Processor | None = None
     boot_mode: BootMode = BootMode.PLAIN
     public_url: str
     """Where the installer sends its report."""

@@ -23,6 +23,7 @@ from provd.preflight.checks import (
     membership,
     network,
     old_system,
+    processor,
     qdevice,
     quorum,
     replication,
@@ -60,6 +61,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     # Can it be installed?
     image.image,
     image.first_use,
+    processor.processor,
     image.download,
     installation.network_boot,
     installation.memory_size,

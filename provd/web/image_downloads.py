@@ -2,6 +2,7 @@
 
 import logging
 from collections.abc import Awaitable, Callable, Iterator, Sequence
+from contextlib import suppress
 from typing import Annotated, TypedDict
 
 import trio
@@ -10,8 +11,9 @@ from quart import Blueprint, g
 
 from provd.config.provisioning import Config
 from provd.domain.cluster.cluster import Survey
-from provd.domain.errors import ClusterFailed, Problem
+from provd.domain.errors import ClusterFailed, NotFound, Problem
 from provd.domain.installation.products import Product
+from provd.domain.machines.processors import Processor
 from provd.images import mirror
 from provd.images.fetch import Source, parse_url
 from provd.images.jobs import ImageJobs
@@ -31,6 +33,8 @@ class DownloadRequest:
     """Default: Proxmox VE."""
     release: Annotated[str, mirror.parse_release] | None = None
     """Like 9, 9.2 or 9.2-1. Default: the cluster's release, or else the newest."""
+    processor: Processor | None = None
+    """Default: the cluster's, or else amd64."""
     url: Annotated[str, parse_url] | None = None
     """A file on any web server, instead of a release on the mirror."""
     sha256: Sha256 | None = None
@@ -46,7 +50,7 @@ class DownloadRequest:
             return
         if self.sha256 is None:
             yield ("sha256",), "is missing: provd verifies every file that it downloads"
-        for name in ("product", "release"):
+        for name in ("product", "release", "processor"):
             if getattr(self, name) is not None:
                 yield (name,), "cannot be combined with a URL"
 
@@ -55,6 +59,7 @@ class MirrorIsoView(TypedDict):
     product: Product
     label: str
     release: str
+    processor: Processor
     url: str
     sha256: str
     recommended: str | None
@@ -75,22 +80,28 @@ def blueprint(config: Config, jobs: ImageJobs, survey: Callable[[], Awaitable[Su
     def mirror_url() -> str:
         return config.proxmox.iso_mirror or mirror.PROXMOX
 
-    async def cluster_release() -> str | None:
+    async def read_cluster() -> tuple[str | None, set[Processor]]:
+        """Its release and its processors."""
         with trio.move_on_after(CLUSTER_SECONDS):
             try:
-                return (await survey()).release
+                found = await survey()
+                return found.release, set(found.processors.values())
             except ClusterFailed as exc:
                 log.info("choosing the newest ISO, because no cluster reports its release: %s", exc)
-        return None
+        return None, set()
 
     @downloads.get("/api/images/mirror/isos")
     @endpoint
     async def list_mirror() -> MirrorView:
         """List the ISOs on the mirror that provd can install."""
-        published, cluster = await mirror.read_mirror(mirror_url()), await cluster_release()
+        published = await mirror.read_mirror(mirror_url())
+        cluster, processors = await read_cluster()
         products = [product for product in Product if any(iso.product is product for iso in published)]
-        choices = (mirror.choose(published, product, cluster=cluster) for product in products)
-        reasons = {choice.iso: choice.reason for choice in choices}
+        reasons = {}
+        for product in products:
+            with suppress(NotFound):  # none is for this processor
+                choice = mirror.choose(published, product, cluster=cluster, processors=processors)
+                reasons[choice.iso] = choice.reason
         imported = {image.sha256: image.name for image in jobs.library.everything()}
         return {
             "mirror": mirror_url(),
@@ -99,6 +110,7 @@ def blueprint(config: Config, jobs: ImageJobs, survey: Callable[[], Awaitable[Su
                     "product": iso.product,
                     "label": iso.product.label,
                     "release": iso.release,
+                    "processor": iso.processor,
                     "url": iso.url,
                     "sha256": iso.sha256,
                     "recommended": reasons.get(iso),
@@ -119,8 +131,16 @@ def blueprint(config: Config, jobs: ImageJobs, survey: Callable[[], Awaitable[Su
             url, sha256 = body.url, body.sha256
         else:
             product, published = body.product or Product.PVE, await mirror.read_mirror(mirror_url())
-            cluster = await cluster_release() if product is Product.PVE and body.release is None else None
-            iso = mirror.choose(published, product, release=body.release, cluster=cluster).iso
+            is_open = product is Product.PVE and None in (body.release, body.processor)
+            cluster, processors = await read_cluster() if is_open else (None, set())
+            iso = mirror.choose(
+                published,
+                product,
+                release=body.release,
+                processor=body.processor,
+                cluster=cluster,
+                processors=processors,
+            ).iso
             url, sha256 = iso.url, iso.sha256
         source = Source(url=url, sha256=sha256, name=body.name, make_default=body.default, by=g.actor)
         return started(jobs.start_download(source))

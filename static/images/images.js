@@ -124,8 +124,8 @@ async function listMirror() {
     const first = isos.find(({ recommended }) => recommended);
     select.replaceChildren(...isos.map((iso) => {
       const notes = [iso.product === "pve" && iso.recommended, iso.image && "imported"].filter(Boolean).join(", ");
-      const label = `${iso.label} ${iso.release}${notes && ` (${notes})`}`;
-      return new Option(label, `${iso.product} ${iso.release}`, iso === first, iso === first);
+      const label = `${iso.label} ${iso.release}${iso.processor === "amd64" ? "" : ` for ${iso.processor}`}${notes && ` (${notes})`}`;
+      return new Option(label, `${iso.product} ${iso.release} ${iso.processor}`, iso === first, iso === first);
     }));
     setText(source, `provd downloads it from ${mirror} and verifies its published checksum. You can close this page meanwhile.`);
   } catch (problem) {
@@ -147,8 +147,8 @@ async function download(dialog, wanted) {
 }
 
 wireForm("mirror-form", (fields) => {
-  const [product, release] = fields.iso.split(" ");
-  return download("mirror-dialog", { product, release, default: "default" in fields });
+  const [product, release, processor] = fields.iso.split(" ");
+  return download("mirror-dialog", { product, release, processor, default: "default" in fields });
 });
 wireForm("url-form", (fields) => download("url-dialog", fields));
 wireForm("upload-form", async ({ file, sha256 }) => {

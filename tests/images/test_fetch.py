@@ -12,6 +12,7 @@ from deploy.lab import iso_mirror
 from provd.config.provisioning import Config, CredentialsSection, PathsSection, ProxmoxSection, ServerSection
 from provd.domain.errors import ClusterFailed, NotFound
 from provd.domain.installation.products import Product
+from provd.domain.machines.processors import Processor
 from provd.domain.text.secrets import Secret
 from provd.images import fetch
 from provd.images.jobs import open_image_jobs
@@ -113,6 +114,7 @@ class Api:
     config: Config
     jobs: object
     release: str | None = None
+    processors: dict[str, Processor] = field(factory=lambda: {"pve1": Processor.AMD64})
 
     async def survey(self):
         if self.release is None:
@@ -168,11 +170,39 @@ async def test_downloads_the_release_of_the_cluster_once(api, mirror):
     listed = (await api.ask("GET", "/api/images/mirror/isos"))["isos"]
     assert [(iso["release"], iso["recommended"], iso["image"]) for iso in listed] == [
         ("9.2-1", None, None),
+        ("9.2-1", None, None),
         ("9.1-1", "matches the cluster's 9.1.4", "proxmox-ve_9.1-1"),
     ]
     api.release = None
     await api.download(default=True)
     assert (api.jobs.library.default().name, api.jobs.library.default().sha256) == (FILE[:-4], SHA256)
+
+
+async def recommended(api: Api) -> list[tuple[str, str]]:
+    listed = (await api.ask("GET", "/api/images/mirror/isos"))["isos"]
+    return [(iso["processor"], iso["recommended"]) for iso in listed if iso["recommended"]]
+
+
+async def test_downloads_the_iso_for_the_processor_of_the_cluster(api: Api, mirror: Mirror) -> None:
+    api.release, api.processors = "9.2.4", {"pve1": Processor.ARM64}
+    assert await recommended(api) == [("arm64", "matches the cluster's 9.2.4")]
+    assert (await api.download()).image == "proxmox-ve_9.2-1-arm64"
+    assert (await api.download(release="9.2")).image == "proxmox-ve_9.2-1-arm64"
+    assert (await api.download(processor="amd64")).image == "proxmox-ve_9.2-1"
+    mirror.files["SHA256SUMS"] = f"{SHA256}  {FILE}".encode()
+    assert await recommended(api) == []
+    assert "no ISO of Proxmox VE for arm64" in str(await api.start())
+
+
+@pytest.mark.parametrize(
+    ("processors", "doubt"),
+    [([], "its processor is unknown"), (list(Processor), "it runs on amd64 and arm64")],
+)
+async def test_no_iso_matches_an_unknown_or_mixed_cluster(
+    api: Api, processors: list[Processor], doubt: str
+) -> None:
+    api.release, api.processors = "9.2.4", {f"pve-{one}": one for one in processors}
+    assert await recommended(api) == [("amd64", f"for amd64; the cluster has 9.2.4, but {doubt}")]
 
 
 @pytest.mark.parametrize(

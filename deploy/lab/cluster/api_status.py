@@ -22,6 +22,12 @@ def version(request: Request) -> Any:
     return {"version": release.version, "release": release.release, "repoid": release.repoid}
 
 
+def node_status(request: Request) -> Any:
+    """Only the kernel."""
+    machine = request.state.nodes[request.arguments["node"]].machine
+    return {} if machine is None else {"current-kernel": {"sysname": "Linux", "machine": machine}}
+
+
 def cluster_status(request: Request) -> Any:
     """Booleans are integers. Newest node first, because clients must not rely on the order."""
     state = request.state

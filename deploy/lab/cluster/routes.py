@@ -62,6 +62,7 @@ ROUTES = (
     route("DELETE", "/cluster/config/nodes/{node}", "root", api_config.delete),
     route("GET", "/nodes", "any", api_status.nodes),
     route("GET", f"{NODE}/version", "any", api_status.version),
+    route("GET", f"{NODE}/status", "Sys.Audit", api_status.node_status),
     route("GET", f"{NODE}/disks/list", "Sys.Audit", api_status.disks),
     route("GET", f"{NODE}/ceph/(?P<kind>mon|mgr|mds|osd)", "Sys.Audit", api_resources.ceph_services),
     route("GET", f"{NODE}/network", "any", api_node.network),

@@ -91,6 +91,7 @@ class ClusterNode:
     firewalled: bool = False
     qdevice: bool = True  # its corosync-qdevice runs, if the cluster has a QDevice
     profile: str | None = None  # another release than the cluster's
+    machine: str | None = "x86_64"  # `uname -m`; None: a release that does not report it
 
     @property
     def ring0_addr(self) -> str:

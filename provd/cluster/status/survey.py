@@ -5,6 +5,7 @@ older release, or an offline node. It is then None, and `unseen` has the reason.
 """
 
 from collections.abc import Awaitable, Callable, Collection
+from contextlib import suppress
 from datetime import UTC, datetime
 from functools import partial
 from typing import Any, TypeVar
@@ -30,6 +31,7 @@ from provd.domain.cluster.cluster import (
 )
 from provd.domain.errors import ClusterFailed
 from provd.domain.machines.hardware import Disk
+from provd.domain.machines.processors import BY_UNAME, Processor
 
 T = TypeVar("T")
 
@@ -51,6 +53,7 @@ async def survey(member: Member) -> Survey:
 
     certificates: dict[str, Certificate] = {}
     releases = {member.node_name: release} if member.node_name else {}
+    processors: dict[str, Processor] = {}
     fingerprints = await read.field("certificates", member.fingerprints) or {}
     async with trio.open_nursery() as nursery:
         works: dict[str, Callable[[], Awaitable[object]]] = {
@@ -70,6 +73,7 @@ async def survey(member: Member) -> Survey:
                 certificates[node.name] = Certificate(node=node.name, fingerprint=listed)
             if node.online:
                 nursery.start_soon(read_certificate, read, node.name, listed, certificates)
+                nursery.start_soon(read_processor, read, node.name, processors)
                 if node.name not in releases:
                     nursery.start_soon(read_release, read, node.name, releases)
     if found["ha_maintenance"] is not None:  # HA also keeps the requests of removed nodes
@@ -85,6 +89,7 @@ async def survey(member: Member) -> Survey:
         ceph_unread=ceph.unread if ceph is not None else {},
         certificates=tuple(certificates[name] for name in sorted(certificates)),
         releases=releases,
+        processors=processors,
         unseen={field: str(failure) for field, failure in read.failures.items()},
         denied=frozenset(field for field, failure in read.failures.items() if is_denied(failure)),
         **found,
@@ -225,3 +230,16 @@ async def read_release(read: Reader, node: str, found: dict[str, str]) -> None:
         found[node] = parse(survey_parse.VersionRow, data, asked(read.member, path)).version
 
     await read.field("releases", look)
+
+
+async def read_processor(read: Reader, node: str, found: dict[str, Processor]) -> None:
+    """A failure does not make the survey incomplete: the processor is unknown then.
+
+    `host-arch` in /cluster/resources would need fewer requests, but older releases omit it on ARM too.
+    """
+    path = f"/nodes/{quote(node, safe='')}/status"
+    async with read.limit:
+        with suppress(ClusterFailed):
+            machine = survey_parse.parse_machine(await read.member.get(path), asked(read.member, path))
+            if machine in BY_UNAME:
+                found[node] = BY_UNAME[machine]

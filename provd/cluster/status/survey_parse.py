@@ -182,6 +182,11 @@ class VersionRow:
     version: str
 
 
+@frozen(kw_only=True)
+class KernelRow:
+    machine: str
+
+
 def parse_cluster(
     status: ClusterStatus, configured: Sequence[ConfigNode], qdevice: tuple[int, bool]
 ) -> Cluster | None:
@@ -276,6 +281,11 @@ def parse_online_nodes(data: object, asked: str) -> tuple[NodeRow, ...]:
     """Parse `/cluster/resources?type=node`."""
     found = (parse(NodeRow, row, asked) for row in rows(data, asked))
     return tuple(row for row in found if row.status == "online")
+
+
+def parse_machine(data: object, asked: str) -> str:
+    """`uname -m`, from `/nodes/{node}/status`."""
+    return parse(KernelRow, data.get("current-kernel") if isinstance(data, dict) else None, asked).machine
 
 
 def parse_disks(data: object, asked: str) -> tuple[Disk, ...]:

@@ -14,6 +14,7 @@ from attrs import evolve, field, frozen
 
 from provd.domain.errors import Invalid
 from provd.domain.hosts import IPAddress
+from provd.domain.machines.processors import Processor
 
 
 @frozen(kw_only=True)
@@ -296,6 +297,8 @@ class Survey:
     certificates: tuple[Certificate, ...]
     releases: Mapping[str, str] = MappingProxyType({})
     """The release of each node that reported it."""
+    processors: Mapping[str, Processor] = MappingProxyType({})
+    """The same for processors."""
     unseen: Mapping[str, str] = MappingProxyType({})
     denied: frozenset[str] = frozenset()
     """Those of `unseen` for which provd has no permission. Others may be readable in a minute."""
