@@ -1,51 +1,101 @@
 // The page Add to cluster: waits for the inspection, then installs what it has shown.
 
 import { Problem, post } from "../common/api.js";
-import { selected, wireForm } from "../common/forms.js";
+import { wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
 import { byId, setText } from "../common/view.js";
 
 const main = byId("main");
 const path = `/api/hosts/${main.dataset.host}`;
-// The form itself answers these checks of a rebuild.
-const ANSWERED = ["address", "identity", "name"];
+const TYPING_MS = 400;
 let checked = "";
+let timer = 0;
+
+const system = () => byId("add-system").selectedOptions[0].dataset;
+const disks = (which = "") => [...byId("add-disks").querySelectorAll(`input${which}`)];
+const element = (name, properties) => Object.assign(document.createElement(name), properties);
+
+function request() {
+  const form = byId("add-form");
+  const value = (name) => form.elements[name]?.value.trim();
+  const [cidr, gateway, dns] = ["cidr", "gateway", "dns"].map((name) => value(`address.${name}`));
+  return {
+    inspection: Number(form.querySelector("[data-inspection]").dataset.inspection),
+    hostname: value("hostname"),
+    address: cidr ? { cidr, gateway, dns } : undefined,
+    filesystem: system().filesystem,
+    raid: system().raid || undefined,
+    disks: disks(":checked").map((disk) => disk.value),
+    new_cluster: value("new_cluster") || undefined,
+  };
+}
+
+// A change of the file system never selects another disk.
+function showDisks() {
+  const count = Number(system().count);
+  if (count === 1) for (const disk of disks(":checked").slice(1)) disk.checked = false;
+  for (const disk of disks()) Object.assign(disk, { type: count > 1 ? "checkbox" : "radio", name: "disks" });
+  const wanted = count > 1 ? `${count} disks` : "the disk";
+  setText(byId("add-disks").querySelector("legend"), `Select ${wanted} to erase and install on`);
+  disks()[0].setCustomValidity(disks(":checked").length === count ? "" : `Select ${wanted} to install on.`);
+}
 
 // A disk with data is only erased after the name was typed.
 function showGesture() {
-  const form = byId("add-form");
-  if (!form) return;
-  const name = form.elements.hostname.value.trim();
-  const erases = Boolean(form.querySelector("[data-has-data]:checked"));
+  const chosen = disks(":checked");
+  byId("add-erased").hidden = !chosen.length;
+  byId("add-erased").querySelector("ul").replaceChildren(...chosen.map((disk) =>
+    element("li", { textContent: disk.labels[0].innerText.replace("\n", ": ") })));
+  const name = request().hostname;
+  const erases = chosen.some((disk) => "hasData" in disk.dataset);
   byId("add-erases").hidden = !erases;
   Object.assign(byId("add-typed"), { disabled: !erases, title: name, pattern: name.replace(/[^A-Za-z0-9]/g, ".") });
   setText(byId("add-erases").querySelector("code"), name);
-  showWarnings(selected(Object.fromEntries(new FormData(form)), "disk-"));
 }
 
-async function showWarnings(disks) {
-  if (!disks.length || checked === String(disks)) return;
-  const mine = checked = String(disks);
+// Only these fields change the warnings.
+const subject = ({ inspection, address, filesystem, raid, disks }) => JSON.stringify([inspection, address, filesystem, raid, disks]);
+
+function showWarnings(checks) {
+  byId("add-warnings").replaceChildren(...checks.map(({ message, advice }) =>
+    element("p", { className: "note", textContent: `${message} ${advice}` })));
+  byId("add-subnet").hidden = !checks.some(({ name }) => name === "subnet");
+}
+
+async function check(wanted) {
+  const mine = checked = subject(wanted);
   let checks = [];
   try {
-    ({ checks } = await post(`${path}/rebuild?dry_run=true`, { disks }));
-  } catch (problem) {
-    // Install runs the same checks, and shows the problem.
-    if (!(problem instanceof Problem)) throw problem;
+    ({ checks } = await post(`${path}/install?dry_run=true`, wanted));
+    return checks;
+  } finally {
+    if (mine === checked && byId("add-form")) showWarnings(checks);
   }
-  if (mine !== checked) return;
-  const shown = checks.filter(({ name, result }) => result !== "ok" && !ANSWERED.includes(name));
-  byId("add-warnings")?.replaceChildren(...shown.map(({ message, advice }) =>
-    Object.assign(document.createElement("p"), { className: "note", textContent: `${message} ${advice}` })));
 }
 
-main.addEventListener("input", showGesture);
-main.addEventListener("refreshed", showGesture);
-showGesture();
+async function checkChanges() {
+  if (!byId("add-form") || checked === subject(request()) || !request().disks.length) return;
+  // Install runs the same checks, and shows the problem.
+  await check(request()).catch((problem) => {
+    if (!(problem instanceof Problem)) throw problem;
+  });
+}
+
+function update({ target } = {}) {
+  if (!byId("add-form")) return;
+  if (target?.name?.startsWith("address.")) byId("add-anyway").checked = false;
+  showDisks();
+  showGesture();
+  clearTimeout(timer);
+  timer = setTimeout(checkChanges, target?.type === "text" ? TYPING_MS : 0);
+}
+
+main.addEventListener("input", update);
+main.addEventListener("refreshed", update);
+update();
 
 wireForm("inspect-form", async () => {
   await post(`${path}/inspect`, {});
-  checked = "";
   setTimeout(refresh);
 });
 
@@ -54,14 +104,13 @@ wireForm("cancel-inspection-form", async () => {
   setTimeout(refresh);
 });
 
-wireForm("add-form", async (fields) => {
-  const [cidr, gateway, dns] = ["cidr", "gateway", "dns"].map((name) => fields[`address.${name}`].trim());
-  const operation = await post(`${path}/install`, {
-    inspection: Number(byId("add-form").dataset.inspection),
-    hostname: fields.hostname,
-    address: cidr ? { cidr, gateway, dns } : undefined,
-    disks: selected(fields, "disk-"),
-    new_cluster: fields.new_cluster?.trim() || undefined,
-  });
+wireForm("add-form", async () => {
+  const wanted = request();
+  // A quick user may not have seen the warning yet.
+  const checks = await check(wanted);
+  if (checks.some(({ name }) => name === "subnet") && !byId("add-anyway").checked) {
+    throw new Problem(0, "Correct the address, or confirm that you want to use it anyway.");
+  }
+  const operation = await post(`${path}/install`, wanted);
   location.assign(`/ops/${operation.id}`);
 });

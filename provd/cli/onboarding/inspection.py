@@ -1,5 +1,7 @@
 """`provd host inspect` and `provd host install`: add a new machine."""
 
+import shlex
+
 import click
 
 from provd.cli.client import Client, Json
@@ -20,10 +22,8 @@ from provd.cli.system_disks import contents
 from provd.cli.wipe import described
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
+from provd.domain.installation.install_plan import RAIDS
 from provd.domain.text.wording import size
-
-ANSWERED = ("address", "identity", "name")
-"""The request for the installation answers these checks of a rebuild."""
 
 
 @click.command()
@@ -57,15 +57,27 @@ def inspect(client: Client, host: str, server_type: str | None, show: bool, outp
             "Machine": found["machine"],
             "Memory": found["memory_mib"] and size(found["memory_mib"] << 20),
             "Address": found["address"] and found["address"]["cidr"],
+            "Proposed": found["proposal"]["system"]["label"] if found["disks"] else None,
         }
     )
     rows = [
-        (one["key"], described(one), contents(one), "yes" if one["selected"] else "")
+        (one["key"], described(one), contents(one), "yes" if one["key"] in found["proposal"]["disks"] else "")
         for one in found["disks"]
     ]
     print_table(("key", "disk", "contents", "proposed"), rows, none="The machine has reported no disk")
     if rows:
-        click.echo(f"To install it: provd host install {found['hostname']} --disk KEY", err=True)
+        click.echo(_proposed_command(found), err=True)
+
+
+def _proposed_command(found: Json) -> str:
+    proposal = found["proposal"]
+    system, words = proposal["system"], ["provd", "host", "install", found["hostname"]]
+    if proposal["reason"]:
+        words += ["--filesystem", system["filesystem"], *(["--raid", system["raid"]] * (system["count"] > 1))]
+    for key in proposal["disks"] or ["KEY"] * system["count"]:
+        words += ["--disk", key]
+    start = f"{proposal['reason']} To install it as proposed" if proposal["reason"] else "To install it"
+    return f"{start}: {shlex.join(words)}"
 
 
 def _discovered(client: Client, text: str) -> Mac | None:
@@ -81,6 +93,8 @@ def _discovered(client: Client, text: str) -> Mac | None:
 @host_argument
 @click.option("--name", help="Its name. Default: the one that it has in provd.")
 @click.option("--disk", "keys", multiple=True, metavar="KEY", help="Erase this disk. Default: a blank one.")
+@click.option("--filesystem", type=click.Choice(list(RAIDS)), help="Default: the configured one.")
+@click.option("--raid", metavar="LEVEL", help="For several disks with zfs or btrfs. raid1 is a mirror.")
 @click.option("--address", "cidr", metavar="IP/PREFIX", help="Default: the one that it got by DHCP.")
 @click.option("--gateway", metavar="IP")
 @click.option("--dns", metavar="IP")
@@ -95,6 +109,8 @@ def install(
     host: str,
     name: str | None,
     keys: tuple[str, ...],
+    filesystem: str | None,
+    raid: str | None,
     cidr: str | None,
     gateway: str | None,
     dns: str | None,
@@ -104,7 +120,7 @@ def install(
     yes: bool,
     output: str,
 ) -> None:
-    """Confirm an inspected machine, install it, and add it to the cluster. Erases the disk."""
+    """Confirm an inspected machine, install it, and add it to the cluster. Erases the disks."""
     host_id = client.host(host)["id"]
     found = client.get(f"/api/hosts/{host_id}/inspection")
     disks = _choose(found, keys)
@@ -113,17 +129,21 @@ def install(
         "inspection": found["operation_id"],
         "hostname": name or found["hostname"],
         "disks": [disk["key"] for disk in disks],
+        "filesystem": filesystem,
+        "raid": raid,
         "address": {**(found["address"] or {}), **given} or None,
         "new_cluster": new_cluster,
     }
     if force:
         request["force"] = request["hostname"].lower()
-    report = client.post(f"/api/hosts/{host_id}/rebuild", {"disks": request["disks"]}, dry_run="true")
-    print_checks(
-        [one for one in report["checks"] if one["result"] != "ok" and one["name"] not in ANSWERED], err=True
-    )
+    report = client.post(f"/api/hosts/{host_id}/install", request, dry_run="true")
+    print_checks(report["checks"], err=True)
+    system = report["system"]
+    if not filesystem and found["proposal"]["reason"] and system != found["proposal"]["system"]:
+        click.echo(_proposed_command(found), err=True)
+    what = f"{request['hostname']} with {system['label']}" if system else request["hostname"]
     erased = "; ".join(f"{described(disk)}: {contents(disk)}" for disk in disks)
-    confirm(f"This installs {request['hostname']} on {found['machine']}, and erases {erased}. Continue?", yes)
+    confirm(f"This installs {what}. The machine is {found['machine']}. It erases {erased}. Continue?", yes)
     started = client.post(f"/api/hosts/{host_id}/install", request)
     finish(client, started, waits, output)
 

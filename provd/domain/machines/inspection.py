@@ -37,11 +37,12 @@ class Inspection:
         """How an operator selects the disk, and how a rebuild finds it again."""
         return stable_name(disk, self.disks) or disk.device
 
+    @property
+    def blank_disks(self) -> Sequence[Disk]:
+        """Those that provd may propose, the best first."""
+        blank = (disk for disk in self.disks if disk.blank and not disk.usb and not is_card(disk.device))
+        return sorted(blank, key=lambda one: (one.rotational, one.size))
+
     def proposal(self, count: int) -> Sequence[Disk]:
-        """The smallest blank disks, or all internal ones if there is no choice. Empty: it is unclear."""
-        internal = [disk for disk in self.disks if not disk.usb]
-        usable = [disk for disk in internal if not is_card(disk.device)]
-        blank = sorted((disk for disk in usable if disk.blank), key=lambda one: (one.rotational, one.size))
-        if len(blank) >= count:
-            return blank[:count]
-        return usable if len(usable) == len(internal) == count else ()
+        """The smallest blank disks. Empty: there are too few."""
+        return self.blank_disks[:count] if len(self.blank_disks) >= count else ()

@@ -10,10 +10,12 @@ from provd.cluster.access import ClusterAccess
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, NewActivity
-from provd.domain.checks import Result
+from provd.domain.checks import Check, Result
 from provd.domain.cluster.cluster import parse_cluster_name
 from provd.domain.errors import Conflict, Invalid, NotFound, ProvdError
-from provd.domain.hosts import Host, HostId, Mac, OperationId, StaticAddress, parse_hostname
+from provd.domain.hosts import Host, HostId, HostOptions, Mac, OperationId, StaticAddress, parse_hostname
+from provd.domain.installation.install_plan import parse_filesystem, parse_raid
+from provd.domain.installation.root_system import Proposal, RootSystem, propose
 from provd.domain.lifecycle import State
 from provd.domain.machines.identity import HostIdentity
 from provd.domain.machines.inspection import Inspection
@@ -21,11 +23,13 @@ from provd.domain.operations import Kind, Operation, Outcome
 from provd.images.installer_access import InstallerAccess
 from provd.installer.plan import make_plan
 from provd.operations.create_cluster import ClusterCreator, ClusterRequest
+from provd.operations.onboarding.install_choices import layouts_to_follow, planned_system, subnet, with_system
 from provd.operations.onboarding.server_type import choose_server_type
 from provd.operations.rebuild import RebuildRequest, RebuildStarter
 from provd.operations.registration import HostDefinition, HostRegistry
 from provd.operations.runner import Operations
 from provd.preflight.checks.membership import other_member
+from provd.preflight.preflight import run_checks
 from provd.store import hosts, operations
 from provd.store.cluster import member_machines
 from provd.store.database import Db
@@ -33,6 +37,8 @@ from provd.store.host_changes import Change, Fleet
 from provd.store.machines import identities, inspections
 
 WRITE_SECONDS = 20.0
+ANSWERED = ("address", "identity", "name")
+"""The request for the installation answers these checks of a rebuild."""
 
 
 @frozen(kw_only=True)
@@ -42,6 +48,10 @@ class InstallRequest:
     hostname: Annotated[str, parse_hostname]
     disks: tuple[str, ...]
     """The keys of the disks to erase and install on."""
+    filesystem: Annotated[str, parse_filesystem] | None = None
+    """Default: the configured one, not the proposed one."""
+    raid: Annotated[str, parse_raid] | None = None
+    """`raid1` is a mirror. One disk needs none."""
     address: StaticAddress | None = None
     """Default: the installer keeps its DHCP lease."""
     new_cluster: str | None = None
@@ -95,6 +105,31 @@ class MachineAdder:
             raise Conflict(f"provd cannot check whether {host.hostname} is a cluster member: {lookup.survey}")
         return await self.operations.start(host_id, Kind.INSPECTION, by)
 
+    def configured_system(self, host: Host) -> RootSystem:
+        """What a request without `filesystem` and `raid` installs."""
+        planned = planned_system(self.config, self.server_types.of(host), host)
+        return planned or RootSystem.on_one_disk(self.config.install.filesystem)
+
+    def proposal(self, host: Host, inspection: Inspection) -> Proposal:
+        server_type = self.server_types.of(host)
+        members = self.fleet.store.read(lambda db: layouts_to_follow(db, self.config, server_type, host))
+        return propose(self.configured_system(host), members if self.access.joins(host) else (), inspection)
+
+    async def check(self, host_id: HostId, request: InstallRequest) -> tuple[RootSystem | None, list[Check]]:
+        """What `install` would install, and the checks that are not OK. Changes nothing. Raises `Refused`."""
+        host = self.fleet.host(host_id)
+        inspection = self.fleet.store.read(lambda db: _shown(db, host, request.inspection))
+        _check_disks(inspection, request.disks)
+        facts = await self.rebuilds.preflight.collect(host_id, options=self._options(host, request))
+        checks = [one for one in run_checks(facts).checks if one.name not in ANSWERED]
+        found = [*checks, subnet(request.address, inspection.lease)]
+        system = planned_system(self.config, facts.server_type, facts.host)
+        return system, [one for one in found if one is not None and one.result is not Result.OK]
+
+    def _options(self, host: Host, request: InstallRequest) -> HostOptions:
+        chosen = evolve(host, options=evolve(host.options, address=request.address, disks=request.disks))
+        return with_system(self.config, self.server_types.of(host), chosen, request.filesystem, request.raid)
+
     async def install(self, host_id: HostId, request: InstallRequest, by: str) -> Operation:
         """Confirm the inspected machine, and rebuild the host. Raises `Refused`: then it stays as it was."""
         if request.new_cluster is not None:
@@ -129,7 +164,7 @@ class MachineAdder:
         _check_disks(inspection, request.disks)
         _check_free(db, before, request)
         hosts.rename(db, host_id, request.hostname)
-        hosts.set_options(db, host_id, evolve(before.options, address=request.address, disks=request.disks))
+        hosts.set_options(db, host_id, self._options(before, request))
         if (server_type := self.server_types.of(before)) is not None:
             make_plan(self.config, server_type, hosts.get(db, host_id))
         identities.put(db, host_id, HostIdentity(known=inspection.machine, confirmed=True))

@@ -8,6 +8,7 @@ from provd.domain.disks.contents import content
 from provd.domain.installation.disk_options import options_key
 from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.installation.layout import ENCRYPTED, Layout
+from provd.domain.installation.root_system import have_similar_sizes
 from provd.domain.machines.hardware import Disk
 from provd.preflight.facts import Facts, listed
 
@@ -108,7 +109,7 @@ def _unequal_disks(plan: InstallPlan, disks: Sequence[Disk]) -> Sequence[Disk]:
     # Their order can change at each boot, so the pairs of a RAID10 are unknown. These are the best ones.
     ordered = sorted(disks, key=lambda disk: disk.size)
     groups = [ordered[n : n + 2] for n in range(0, len(ordered), 2)] if plan.raid == "raid10" else [ordered]
-    return next(((one[0], one[-1]) for one in groups if one and one[0].size < 0.9 * one[-1].size), ())
+    return next(((one[0], one[-1]) for one in groups if one and not have_similar_sizes(one[0], one[-1])), ())
 
 
 def _missing_storage(facts: Facts, plan: InstallPlan) -> str:

@@ -1,17 +1,18 @@
 """Inspects a new machine and installs it: the API, and the page *Add to cluster*."""
 
 from collections.abc import Sequence
-from typing import TypedDict
+from typing import Annotated, TypedDict
 
 from attrs import frozen
 from quart import Blueprint, Response, g
 
 from provd.domain.errors import NotFound
 from provd.domain.hosts import Host, HostId, Mac, OperationId, StaticAddress
+from provd.domain.installation.root_system import RootSystem, choices
 from provd.domain.machines.inspection import Inspection
 from provd.domain.operations import Operation, Outcome
-from provd.installer.plan import plan_or_reason
 from provd.operations.onboarding.add_machine import InstallRequest
+from provd.preflight.view import PreflightCheckView, preflight_check_view
 from provd.store import activity
 from provd.store.machines import inspections
 from provd.web.daemon_parts import Parts
@@ -33,6 +34,29 @@ class AddressView(TypedDict):
     dns: str
 
 
+class RootSystemView(TypedDict):
+    filesystem: str
+    raid: str | None
+    count: int
+    """How many disks it needs."""
+    label: str
+
+
+class SystemProposalView(TypedDict):
+    system: RootSystemView
+    disks: Sequence[str]
+    """The keys of blank disks. Empty: you have to choose."""
+    reason: str
+    """What the other nodes use. Empty: the proposal is the configured file system."""
+
+
+class InstallCheckView(TypedDict):
+    system: RootSystemView | None
+    """None: a check says what is wrong with the request."""
+    checks: Sequence[PreflightCheckView]
+    """Those that are not OK. `subnet` is about an address outside the network of the inspection."""
+
+
 class InspectionView(TypedDict):
     """What the machine has reported, and what provd proposes for its installation."""
 
@@ -46,9 +70,13 @@ class InspectionView(TypedDict):
     address: AddressView | None
     """The host's own, else its DHCP lease."""
     count: int
-    """How many disks the system needs."""
+    """How many disks the configured file system needs."""
     disks: Sequence[InspectedDiskView]
-    """`selected` is only a proposal."""
+    """`selected` is only a proposal, for the configured file system."""
+    systems: Sequence[RootSystemView]
+    """The usual choices for `filesystem` and `raid`."""
+    proposal: SystemProposalView
+    """Like the other nodes. It only applies if you send its values."""
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
@@ -82,8 +110,19 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
     @routes.post("/api/hosts/<id:host_id>/install")
     @endpoint
-    async def install_host(host_id: HostId, body: InstallRequest) -> Accepted[OperationView]:
+    async def install_host(
+        host_id: HostId,
+        body: InstallRequest,
+        *,
+        dry_run: Annotated[bool, "Only show the file system and the warnings."] = False,
+    ) -> Accepted[OperationView] | InstallCheckView:
         """Confirm the inspected machine, erase the selected disks, and install it."""
+        if dry_run:
+            system, checks = await parts.machine_adder.check(host_id, body)
+            return {
+                "system": _system_view(system) if system is not None else None,
+                "checks": [preflight_check_view(one) for one in checks],
+            }
         return accepted(await parts.machine_adder.install(host_id, body, g.actor))
 
     @routes.get("/hosts/<id:host_id>/add")
@@ -117,9 +156,9 @@ def _has_booted(parts: Parts, host: Host, operation: Operation) -> bool:
 
 
 def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: Inspection) -> InspectionView:
-    plan = plan_or_reason(parts.config, parts.server_types.of(host), host)
-    count = 1 if isinstance(plan, str) else len(plan.disks)
-    proposed = inspection.proposal(count)
+    configured = parts.machine_adder.configured_system(host)
+    proposal = parts.machine_adder.proposal(host, inspection)
+    proposed = inspection.proposal(configured.count)
     return {
         "operation_id": operation.id,
         "outcome": operation.outcome,
@@ -127,11 +166,26 @@ def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: 
         "machine": inspection.machine.described if inspection.machine is not None else "",
         "memory_mib": inspection.memory_mib,
         "address": _address_view(host.options.address or inspection.lease),
-        "count": count,
+        "count": configured.count,
         "disks": [
             inspected_disk_view(disk, inspection.key(disk), selected=disk in proposed)
             for disk in inspection.disks
         ],
+        "systems": [_system_view(one) for one in choices(configured, inspection)],
+        "proposal": {
+            "system": _system_view(proposal.system),
+            "disks": [inspection.key(disk) for disk in proposal.disks],
+            "reason": proposal.reason,
+        },
+    }
+
+
+def _system_view(system: RootSystem) -> RootSystemView:
+    return {
+        "filesystem": system.filesystem,
+        "raid": system.raid,
+        "count": system.count,
+        "label": system.label,
     }
 
 

@@ -100,7 +100,7 @@ async def test_asks_if_the_installer_finds_a_disk_that_the_live_system_has_misse
 
 async def test_host_install_prints_the_warning_before_it_starts(world):
     await world.start()
-    machine = world.machine(disks=drives(3))
+    machine = world.machine(2, disks=drives(3))
     write_old_raidz(machine, *SLOTS)
     host = await world.register(machine, options={**ALONE, **MIRROR})
     inspection = await world.call("POST", f"/api/hosts/{host['id']}/inspect", expect=202)

@@ -1,0 +1,55 @@
+"""File system, mirror and address on the page Add to cluster."""
+
+from playwright.sync_api import expect
+
+from browser.appearance import Screenshots
+from browser.conftest import Visit
+from browser.homelab import Homelab
+from browser.pages import open_page
+from endtoend.new_machine import inspect_beside_a_mirror, wipes
+
+
+def test_installs_a_mirror_on_the_disks_that_it_names(
+    lab: Homelab, visit: Visit, screenshots: Screenshots
+) -> None:
+    machine, host = lab.do(inspect_beside_a_mirror, lab.world)
+    page = visit(lab, motion="reduce")
+    open_page(page, f"/hosts/{host['id']}/add")
+    system, erased = page.get_by_label("File system"), page.locator("#add-erased li")
+    install = page.get_by_role("button", name="Install")
+    expect(system).to_have_value("ZFS mirror on 2 disks")
+    expect(erased).to_contain_text(["S6B0NX1", "S6B0NX2"])
+
+    system.select_option("ext4 on one disk")
+    expect(page.get_by_role("radio", checked=True)).to_have_count(1)
+    system.select_option("ZFS mirror on 2 disks")
+    expect(erased).to_have_count(1)
+    expect(page.locator("#add-disks input:invalid")).to_have_count(1)
+    page.get_by_label("S6B0NX0").check()
+    expect(erased).to_contain_text(["ZFS pool <b>tank</b>", "S6B0NX1"])
+    page.get_by_label("To erase, type new").fill("new")
+
+    # A refresh of the page keeps the choice.
+    page.evaluate("import('/static/events/refresh.js').then(({ refresh }) => refresh())")
+    expect(page.get_by_role("checkbox", checked=True)).to_have_count(2)
+
+    address, gateway = page.get_by_label("Address", exact=True), page.get_by_label("Gateway")
+    lease = address.input_value(), gateway.input_value()
+    address.fill("127.78.0.5/24")
+    gateway.fill("127.78.0.1")
+    install.click()
+    expect(page.get_by_text("Correct the address, or confirm")).to_be_visible()
+    expect(page.locator("#add-warnings")).to_contain_text("are outside 127.77.1.0/24")
+    screenshots.look(page, "add: a mirror and an address outside")
+    assert wipes(machine) == [0] * 4
+
+    address.fill(lease[0])
+    gateway.fill(lease[1])
+    expect(page.get_by_label("Use this address anyway")).to_be_hidden()
+    address.fill("127.78.0.5/16")
+    gateway.fill("127.78.0.1")
+    page.get_by_label("Use this address anyway").check()
+    install.click()
+    page.wait_for_url("**/ops/*")
+    lab.do(lab.world.until, host, "installed", "first_boot", "joining", "ready")
+    assert wipes(machine) == [1, 1, 0, 0]

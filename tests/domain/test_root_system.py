@@ -1,0 +1,57 @@
+"""Which file system and disks provd proposes for a new machine."""
+
+from datetime import UTC, datetime
+
+import pytest
+
+from provd.domain.installation.layout import Layout
+from provd.domain.installation.root_system import RootSystem, choices, propose
+from provd.domain.machines.hardware import Disk
+from provd.domain.machines.identity import Identity
+from provd.domain.machines.inspection import Inspection
+
+EXT4, ZFS = Layout(filesystem="ext4"), Layout(filesystem="zfs", raid="raid0")
+MIRROR, RAIDZ = Layout(filesystem="zfs", raid="raid1"), Layout(filesystem="zfs", raid="raidz-1")
+XFS = RootSystem.on_one_disk("xfs")
+DISKS = {
+    "a": Disk(device="/dev/sda", size=500, contents=()),
+    "b": Disk(device="/dev/sdb", size=512, contents=()),
+    "small": Disk(device="/dev/sdc", size=100, contents=()),
+    "data": Disk(device="/dev/sdd", size=500, contents=("ZFS pool tank",)),
+    "unread": Disk(device="/dev/sde", size=500, contents=None),
+    "usb": Disk(device="/dev/sdf", size=500, contents=(), usb=True),
+    "hdd": Disk(device="/dev/sdg", size=500, contents=(), rotational=True),
+}
+
+
+def inspected(names: str) -> Inspection:
+    at = datetime(2026, 1, 1, tzinfo=UTC)
+    machine = Identity(disks=tuple(DISKS[name] for name in names.split()))
+    return Inspection(offered_at=at, offered_until=at, machine=machine)
+
+
+@pytest.mark.parametrize(
+    ("members", "has", "label", "proposed"),
+    [
+        ([], "a b", "xfs on one disk", "a"),
+        ([Layout()], "a b", "xfs on one disk", "a"),
+        ([EXT4, MIRROR, EXT4], "a b", "ext4 on one disk", "a"),
+        ([ZFS, ZFS, MIRROR], "a b", "ZFS on one disk", "a"),
+        ([EXT4, MIRROR, RAIDZ], "small data b a", "ZFS mirror on 2 disks", "a b"),
+        ([MIRROR], "a data unread usb hdd", "ZFS on one disk", "a"),
+        ([MIRROR], "a small", "ZFS on one disk", "small"),
+        ([MIRROR], "data unread", "ZFS on one disk", ""),
+        ([], "data", "xfs on one disk", ""),
+    ],
+)
+def test_follows_the_members_with_blank_disks_only(
+    members: list[Layout], has: str, label: str, proposed: str
+) -> None:
+    proposal = propose(XFS, members, inspected(has))
+    assert (proposal.system.label, tuple(proposal.disks)) == (label, tuple(inspected(proposed).disks))
+
+
+def test_offers_a_mirror_only_with_two_disks_and_always_the_configured_system() -> None:
+    raidz = RootSystem("zfs", "raidz-1", 3)
+    assert {one.count for one in choices(XFS, inspected("a"))} == {1}
+    assert {RootSystem.mirrored("zfs"), raidz} < set(choices(raidz, inspected("a b data")))

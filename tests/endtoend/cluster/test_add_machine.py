@@ -1,0 +1,81 @@
+"""File system, mirror and address of an inspected machine, by command and API."""
+
+import shlex
+
+from endtoend.command import provd
+from endtoend.new_machine import inspect_beside_a_mirror, wipes
+from endtoend.world import Json, World
+
+MIRROR = {"filesystem": "zfs", "raid": "raid1"}
+
+
+async def system_options(world: World, host: Json) -> tuple[str | None, str | None]:
+    options = (await world.host(host))["options"]
+    return options.get("filesystem"), options.get("raid")
+
+
+async def test_the_proposed_command_installs_a_mirror_like_the_members(world: World) -> None:
+    await world.start()
+    machine, host = await inspect_beside_a_mirror(world)
+    shown = await provd("host", "inspect", "new", "--show", config=world.lab.configuration)
+    command = shown.err.partition("To install it as proposed: provd ")[2].strip()
+    assert command == "host install new --filesystem zfs --raid raid1 --disk S6B0NX1 --disk S6B0NX2"
+
+    asked = await provd(*shlex.split(command), config=world.lab.configuration)
+    question = " ".join(asked.err.split()).partition("This installs new with ZFS mirror on 2 disks.")[2]
+    assert [f"S6B0NX{n}" in question for n in range(4)] == [False, True, True, False]
+
+    done = await provd(*shlex.split(command), "--yes", "--wait", config=world.lab.configuration)
+    assert done.status == 0, done
+    assert (wipes(machine), await system_options(world, host)) == ([0, 1, 1, 0], ("zfs", "raid1"))
+
+
+async def test_the_proposal_changes_nothing_for_a_command_without_the_new_flags(world: World) -> None:
+    await world.start()
+    machine, host = await inspect_beside_a_mirror(world)
+    done = await provd("host", "install", "new", "--yes", "--wait", config=world.lab.configuration)
+    assert done.status == 0, done
+    assert "The other nodes use zfs on redundant disks" in done.err
+    assert (wipes(machine), await system_options(world, host)) == ([0, 1, 0, 0], (None, None))
+
+
+async def test_wrong_choices_are_shown_before_the_start(world: World) -> None:
+    await world.start()
+    machine, host = await inspect_beside_a_mirror(world)
+    path = f"/api/hosts/{host['id']}"
+    found = await world.call("GET", f"{path}/inspection")
+    request = {"inspection": found["operation_id"], "hostname": "new", "disks": ["S6B0NX1"]}
+
+    async def warnings(**more: object) -> str:
+        report = await world.call("POST", f"{path}/install?dry_run=true", request | more)
+        return " ".join(one["message"] for one in report["checks"])
+
+    lease = found["address"]
+    assert "outside" not in await warnings(address=lease)
+    assert "The gateway 127.78.0.1 is outside" in await warnings(address=lease | {"gateway": "127.78.0.1"})
+    elsewhere = ("--address", "127.78.0.5/24", "--gateway", "127.78.0.1")
+    asked = await provd("host", "install", "new", *elsewhere, config=world.lab.configuration)
+    assert "address 127.78.0.5 and the gateway 127.78.0.1 are outside 127.77.1.0/24" in " ".join(
+        asked.err.split()
+    )
+
+    unequal = MIRROR | {"disks": ["S6B0NX1", "S6B0NX3"]}
+    assert "sizes differ by more than 10%" in await warnings(**unequal)
+    await world.call("POST", f"{path}/install", request | unequal, expect=409)
+    stripe = {"filesystem": "zfs", "disks": ["S6B0NX1", "S6B0NX2"]}
+    twice = MIRROR | {"disks": ["S6B0NX1", "S6B0NX1"]}
+    for wrong in (MIRROR, stripe, twice, {"raid": "raid1"}, {"filesystem": "ntfs"}):
+        await world.call("POST", f"{path}/install", request | wrong, expect=422)
+    assert (wipes(machine), await system_options(world, host)) == ([0] * 4, (None, None))
+
+    # The configured file system is not saved with the host.
+    await world.call("POST", f"{path}/install", request | {"filesystem": "ext4"}, expect=202)
+    assert await system_options(world, host) == (None, None)
+
+
+async def test_a_configured_file_system_comes_before_that_of_the_members(world: World) -> None:
+    await world.start()
+    _, host = await inspect_beside_a_mirror(world)
+    await world.call("PATCH", f"/api/hosts/{host['id']}", {"options": {"filesystem": "xfs"}})
+    proposal = (await world.call("GET", f"/api/hosts/{host['id']}/inspection"))["proposal"]
+    assert (proposal["system"]["label"], proposal["disks"]) == ("xfs on one disk", ["S6B0NX1"])
