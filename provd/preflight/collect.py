@@ -19,10 +19,11 @@ from provd.config.server_types import ServerTypes
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed
-from provd.domain.hosts import Host, HostId
+from provd.domain.hosts import Host, HostId, HostOptions
 from provd.domain.installation.boot_mode import BootMode
 from provd.domain.installation.restore import Restore
 from provd.domain.machines.power import PowerDriver, PowerFailed
+from provd.domain.machines.processors import Processor
 from provd.domain.text.secrets import Secret
 from provd.installer.plan import plan_or_reason
 from provd.netboot.power.control import PowerControl
@@ -79,6 +80,7 @@ class Preflight:
         members: MemberMachines,
         reader: MemberReader,
         boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
+        image_processor: Callable[[Image | None], Processor | None] = lambda image: None,
         strangers: Strangers | None = None,
     ) -> None:
         self._config = config
@@ -96,6 +98,7 @@ class Preflight:
         self._reader = reader
         self._restoration = restoration
         self._boot_mode = boot_mode
+        self._image_processor = image_processor
         self._strangers = strangers
 
     async def collect(
@@ -109,10 +112,12 @@ class Preflight:
         new_cluster: str = "",
         disks: tuple[str, ...] = (),
         restore: Restore | None = None,
+        options: HostOptions | None = None,
     ) -> Facts:
         """The facts for `run_checks`. `drain` None: as configured. Raises `NotFound`.
 
-        `new_cluster` is the name of a cluster that is not planned yet. `disks` replace the configured ones.
+        `new_cluster` is the name of a cluster that is not planned yet. `disks` replace the configured ones,
+        and `options` those of the host.
         """
         host = self._store.read(lambda db: hosts.get(db, host_id))
         before = self._store.read(Away.read)
@@ -124,7 +129,7 @@ class Preflight:
             still_member = cluster is not None and cluster.node(host.hostname) is not None
             survey = None
         # Read the database last, so that none of its facts is older than the cluster's response.
-        facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain, disks))
+        facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain, disks, options))
         member = facts.member
         machine = await self._machine_of(member.name) if member is not None and member.online else None
         if machine is not None and machine.layout is not None and machine.identity.has(host.mac):
@@ -186,8 +191,11 @@ class Preflight:
         password: Secret | None,
         drain: bool | None,
         disks: tuple[str, ...],
+        options: HostOptions | None = None,
     ) -> Facts:
         host = hosts.get(db, host_id)
+        if options is not None:
+            host = evolve(host, options=options)
         if disks:
             host = evolve(host, options=evolve(host.options, disks=disks))
         server_type = self._server_types.of(host)
@@ -209,6 +217,7 @@ class Preflight:
             image=ExternalInstaller(elsewhere) if elsewhere else image.release if image else None,
             image_is_new=not elsewhere and image is not None and image.proven_by is None,
             boot_mode=self._boot_mode(image),
+            image_processor=self._image_processor(image),
             public_url=self._config.server.public_url,
             network_confirmed=self._config.network_confirmed,
             hardware=told.hardware if told is not None else None,
