@@ -323,7 +323,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 update_starter=update_starter,
                 restart_starter=restart_starter,
                 selftest_starter=SelftestStarter(
-                    SelftestChecks(config, server_types, selftest_machines), operations
+                    SelftestChecks(config, server_types, selftest_machines, installer_access), operations
                 ),
                 selftest_machines=selftest_machines,
                 pending_updates=pending_updates,

@@ -30,8 +30,10 @@ from provd.domain.installation.selftest import (
     Vm,
     disks_for,
 )
+from provd.domain.machines.processors import Processor
 from provd.domain.operations import Kind
 from provd.domain.text.wording import listed, size
+from provd.images.installer_access import InstallerAccess
 from provd.images.installer_mode import installer_of
 from provd.installer import memory
 from provd.installer.plan import plan_or_reason
@@ -88,6 +90,7 @@ class SelftestChecks:
     config: Config
     server_types: ServerTypes
     machines: SelftestMachines
+    installer_access: InstallerAccess
 
     async def check(self, request: SelftestRequest) -> CheckedSelftest:
         """Raises `Invalid` and `NotFound` for a wrong request."""
@@ -213,6 +216,8 @@ class SelftestChecks:
         if image is None and not config.proxmox.installer_url:
             advice = "Get one: `provd image download`."
             checks.append(impossible("image", f"There is no image of {plan.product.label}.", advice=advice))
+        if self.installer_access.processor(image) is Processor.ARM64:
+            checks.append(impossible("image", "The test cannot run an image for arm64."))
         if not config.network_confirmed:
             checks.append(unconfirmed_network("network boot"))
         elif not config.pxe.enabled:

@@ -55,3 +55,7 @@ def test_offers_a_mirror_only_with_two_disks_and_always_the_configured_system() 
     raidz = RootSystem("zfs", "raidz-1", 3)
     assert {one.count for one in choices(XFS, inspected("a"))} == {1}
     assert {RootSystem.mirrored("zfs"), raidz} < set(choices(raidz, inspected("a b data")))
+
+
+def test_the_only_disk_is_the_candidate_although_it_has_data() -> None:
+    assert [len(inspected(has).candidates(1)) for has in ("data usb", "data unread")] == [1, 0]

@@ -46,3 +46,9 @@ class Inspection:
     def proposal(self, count: int) -> Sequence[Disk]:
         """The smallest blank disks. Empty: there are too few."""
         return self.blank_disks[:count] if len(self.blank_disks) >= count else ()
+
+    def candidates(self, count: int) -> Sequence[Disk]:
+        """The proposal, or else all internal disks if there is no choice. Those can have data."""
+        internal = [disk for disk in self.disks if not disk.usb]
+        has_no_choice = len(internal) == count and not any(is_card(disk.device) for disk in internal)
+        return self.proposal(count) or (internal if has_no_choice else ())

@@ -25,6 +25,7 @@ from provd.store.machines import disk_selections, selftests
 
 BOOT_SECONDS = 600.0
 """Nobody has to switch the machine on, and its firmware starts at once."""
+REFUSALS = (Event.MACHINE_TURNED_AWAY, Event.HOST_OTHER_MACHINE)
 
 
 def record_of(context: Context) -> SelftestRecord:
@@ -76,18 +77,21 @@ async def _boot(context: Context) -> None:
 
 
 async def _start_installer(context: Context) -> None:
-    """A real installation would wait for an operator's choice of disks. Here, that question is a fault."""
+    """A real installation would wait for an operator after a question or a refusal. Here, both are faults."""
 
-    def question(db: Db) -> str | None:
+    def obstacle(db: Db) -> str | None:
         if has_reached(hosts.get(db, context.host_id).state, State.INSTALLING):
             return ""
         selection = disk_selections.find(db, context.operation.id)
-        return selection.question if selection is not None and selection.question else None
+        if selection is not None and selection.question:
+            return f"provd could not select the disks of the machine: {selection.question}."
+        refusals = activity.milestones(db, context.operation.id, REFUSALS)
+        return next((f"provd sent no answer file: {one.message}." for one in refusals), None)
 
     with context.services.deadlines.deadline(context.host_id, State.PXE_BOOTED):
-        asked = await context.fleet.found(context.host_id, question)
-    if asked:
-        raise CannotInstall(f"provd could not select the disks of the machine: {asked}.")
+        problem = await context.fleet.found(context.host_id, obstacle)
+    if problem:
+        raise CannotInstall(problem)
 
 
 async def _verify(context: Context) -> str:

@@ -72,7 +72,7 @@ class InspectionView(TypedDict):
     count: int
     """How many disks the configured file system needs."""
     disks: Sequence[InspectedDiskView]
-    """`selected` is only a proposal, for the configured file system."""
+    """`selected` is only a proposal, for the configured file system. Without a choice, it can have data."""
     systems: Sequence[RootSystemView]
     """The usual choices for `filesystem` and `raid`."""
     proposal: SystemProposalView
@@ -158,7 +158,7 @@ def _has_booted(parts: Parts, host: Host, operation: Operation) -> bool:
 def inspection_view(parts: Parts, host: Host, operation: Operation, inspection: Inspection) -> InspectionView:
     configured = parts.machine_adder.configured_system(host)
     proposal = parts.machine_adder.proposal(host, inspection)
-    proposed = inspection.proposal(configured.count)
+    proposed = inspection.candidates(configured.count)
     return {
         "operation_id": operation.id,
         "outcome": operation.outcome,

@@ -8,11 +8,9 @@ import trio
 from attrs import evolve
 
 from deploy.lab.homelab import ROOT_PASSWORD_HASH, free_port
-from deploy.lab.machine.machine import Phase
 from endtoend.inventory import TYPE_ID, new_inventory, use_inventory
 from endtoend.selftest.bench import MIRROR
 from provd.system.keys import Seal
-from timeouts import TIMEOUT
 
 
 async def first_use(bench):
@@ -168,11 +166,9 @@ async def test_another_machine_with_its_mac_gets_no_answer_file(bench):
 
     await bench.start()
     bench.hypervisor.prepare = impersonate
-    operation = await bench.begin()
-    await bench.world.reported(operation, "host.other_machine")
-    with trio.fail_after(TIMEOUT):
-        await bench.hypervisor.started[0].wait_phase(Phase.INSTALLER_SHELL)
-    assert bench.hypervisor.started[0].wipes() == 0
+    over, _ = await bench.run()
+    assert (over["outcome"], "another machine" in over["cause"]) == ("failed", True)
+    assert bench.world.rows("SELECT answered_at FROM operations") == [(None,)]
 
 
 async def test_a_rebuild_proves_its_image(bench):
