@@ -4,14 +4,13 @@ from collections.abc import Callable
 
 from provd.config.provisioning import Unknown
 from provd.domain.errors import StoreUnavailable
-from provd.domain.hosts import Discovery, Host, HostId, Mac
-from provd.domain.lifecycle import ANSWERED, Boots
+from provd.domain.hosts import Discovery, Host, Mac
+from provd.domain.lifecycle import Boots
 from provd.domain.machines.machine_contacts import Contact, Hop
 from provd.images.signed_loaders import SHIM
 from provd.netboot.boot_policy import Policy
 from provd.netboot.dhcp.probe import PROBE_MAC
 from provd.store import hosts
-from provd.store.database import Db
 from provd.store.host_changes import Fleet
 from provd.store.machines import hardware, inspections, selftests
 from provd.system.rate_limit import RateLimit
@@ -60,7 +59,12 @@ class HostBootPolicy:
         """Whether Secure Boot is on, or may be on at the first installation. Otherwise iPXE is faster."""
         if self._not_started.exhausted(host.mac):
             return True
-        reported = self._fleet.store.read(lambda db: hardware.get(db, _booting_like(db, host)))
+        test = self._fleet.store.read(lambda db: selftests.of_machine(db, host.mac)) if host.is_test else None
+        if test is not None and test.test.model.secure_boot:
+            return True
+        # Otherwise a test machine gets the boot loader of its model.
+        like = test.test.model.host_id if test is not None else host.id
+        reported = self._fleet.store.read(lambda db: hardware.get(db, like))
         if reported is None or reported.hardware.disks is None or not reported.hardware.identity:
             inspection = self._fleet.store.read(lambda db: inspections.current(db, host.id))
             is_inspected = inspection is not None and inspection[0].active
@@ -79,9 +83,3 @@ class HostBootPolicy:
             self._not_started.reset(contact.mac)
         if self._unknown is not Unknown.IGNORE or self.policy(contact.mac).boots is not None:
             self._tell(contact)
-
-
-def _booting_like(db: Db, host: Host) -> HostId:
-    """A test machine gets the boot loader of its model, until it is installed."""
-    record = selftests.of_machine(db, host.mac) if host.is_test and host.state not in ANSWERED else None
-    return record.test.model.host_id if record is not None else host.id

@@ -8,7 +8,8 @@ from provd.domain.activity import Activity, Event
 from provd.domain.lifecycle import State
 from provd.domain.machines.wipe import DiskState, Wipe
 from provd.domain.operations import TRAITS, Operation, Outcome
-from provd.progress.timeline import MILESTONES
+from provd.domain.text.wording import capitalized
+from provd.progress.timeline import MILESTONES, NO_DISK
 
 RETRY = "“Retry from join” on the host's page continues without a reinstallation."
 
@@ -31,6 +32,7 @@ def explain(
     wipe: Wipe | None = None,
     *,
     installer_failed: bool = False,
+    erased: Sequence[Activity] = (),
 ) -> Failure | None:
     """`ended_in`: the state in which the host failed; None if it did not. `wipe`: of this operation."""
     if operation.outcome not in (Outcome.FAILED, Outcome.CANCELLED):
@@ -41,6 +43,7 @@ def explain(
     in_installer = ended_in in (State.PXE_BOOTED, State.INSTALLING)
     if installer_failed and in_installer and operation.outcome is Outcome.FAILED:
         left = []  # The reason says what the log shows about the disks.
+    left = with_erased(left, erased)
     if wipe is not None and wipe.ordered_at is not None:
         left = list(erased_data(wipe)) or left
         # It says "Nothing is erased until then".
@@ -51,6 +54,12 @@ def explain(
         lines=lines,
         advice=[*operation.reason.advice, *left],
     )
+
+
+def with_erased(left: Sequence[str], erased: Sequence[Activity]) -> list[str]:
+    """`erased`: the rows about disks that the live system has erased before the installer started."""
+    lost = [f"{capitalized(row.message)}." for row in erased]
+    return [*lost, *(sentence for sentence in left if not lost or sentence != NO_DISK)]
 
 
 def erased_data(wipe: Wipe) -> Iterator[str]:

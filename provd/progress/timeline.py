@@ -202,7 +202,7 @@ def _no_answer(setting: Setting) -> str:
         "loaded the installer, but the installer did not request its answer file. Usual causes: less than 8 "
         f"GiB of memory{known}: “Initramfs unpacking failed” and “no device with valid ISO found” on its "
         "screen; no DHCP lease in time (“Network is unreachable”): make the switch port an edge port; "
-        "or the ISO was not prepared for this provd (a shell on its screen). No disk was touched"
+        "or the ISO was not prepared for this provd (a shell on its screen). It has touched no disk"
     )
 
 

@@ -20,6 +20,11 @@ def start_command(test: Selftest) -> str:
     return _command("start", test.vm)
 
 
+def watch_command(test: Selftest) -> str:
+    """It prints the `state`, unless the machine has moved."""
+    return _command("watch", test.vm)
+
+
 def destroy_command(test: Selftest) -> str:
     """It prints `unmarked` or `moved NODE` if it leaves the machine."""
     return _command("destroy", test.vm, test.place.storage)
@@ -67,7 +72,7 @@ def _disks(test: Selftest) -> list[str]:
     model, storage = test.model, test.place.storage
     system = {
         f"sata{number}": f"{storage}:{DISK_GIB},serial={serial},backup=0"
-        for number, serial in enumerate(test.vm.system_disks(model.disks))
+        for number, serial in enumerate(test.vm.system_disks(model.disks), start=1)
     }
     variables = {"efidisk0": f"{storage}:1,efitype=4m,pre-enrolled-keys={model.secure_boot:d}"}
     return _words(
@@ -75,7 +80,8 @@ def _disks(test: Selftest) -> list[str]:
             "boot": f"order={';'.join(['net0', *system])}",
             **(variables if model.uefi else {}),
             **system,
-            f"sata{model.disks}": f"{storage}:0,serial={test.vm.data_disk},backup=0,import-from=",
+            # An installer that ignores the selection takes the first disk.
+            "sata0": f"{storage}:0,serial={test.vm.data_disk},backup=0,import-from=",
         }
     )
 

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Creates, starts and destroys the virtual machine of a test installation. Each action can be repeated.
+# Creates, starts, watches and destroys the virtual machine of a test installation. Each action can be repeated.
 # Arguments: the action, the ID, the mark, the beginning of the disks' serial numbers, and those of the action.
 
 action=$1 id=$2 mark=$3 serial=$4
@@ -15,6 +15,13 @@ fail() {
 # qm keeps working if provd hangs up. QEMU must not inherit the lock.
 run() {
     said="$(qm "$@" 2>&1 9<&-)" || fail "qm $1: $(printf '%s\n' "$said" | tail -n 3)"
+}
+
+# Proxmox VE can print warnings about its configuration before each reply.
+read_state() {
+    run status "$id"
+    state="$(printf '%s\n' "$said" | sed -n 's/^status: //p')"
+    [ -n "$state" ] || fail "qm status: $said"
 }
 
 # The description is a comment at the top of the file.
@@ -51,8 +58,22 @@ create() {
 
 start() {
     require_own
-    run status "$id"
-    [ "$said" != "status: stopped" ] || run start "$id"
+    read_state
+    [ "$state" != stopped ] || run start "$id"
+}
+
+stop() {
+    read_state
+    [ "$state" = stopped ] || run stop "$id"
+}
+
+watch() {
+    for found in "$r"/etc/pve/nodes/*/qemu-server/"$id.conf"; do
+        [ -e "$found" ] || echo "state destroyed"
+    done
+    [ -e "$config" ] || return 0
+    read_state
+    echo "state $state"
 }
 
 # The argument is the storage.
@@ -67,18 +88,17 @@ destroy() {
             echo "moved ${found##*/}"
             return
         fi
-        # qm would also destroy a disk that somebody has given to this machine.
+        # qm would also destroy a disk that somebody has given to this machine. A detached one has no serial number.
         foreign="$(grep -E '^(ide|sata|scsi|virtio|unused|tpmstate)[0-9]+:' "$config" |
-            grep -v -e "serial=$serial" -e media=cdrom | cut -d : -f 1 | sort -u | xargs)"
-        [ -z "$foreign" ] || fail "it has disks that provd did not create: $foreign"
-        run status "$id"
-        [ "$said" = "status: stopped" ] || run stop "$id"
+            grep -v -e "serial=$serial" -e media=cdrom | cut -d : -f 1 | sort -u)"
+        printf '%s\n' "$foreign" | grep -qv -e '^unused' -e '^$' || stop
+        [ -z "$foreign" ] || fail "it has disks that may not be provd's: $(echo "$foreign" | xargs)"
         run destroy "$id" --purge 1
         [ ! -e "$config" ] || fail "its configuration still exists"
     done
     # qm only warns about a disk that it cannot remove.
     listed="$(pvesm list "$1" --vmid "$id" 2>&1)" || case "$listed" in
-        "storage '$1' does not exist" | "storage '$1' is not available on node "*) ;;
+        *"storage '$1' does not exist" | *"storage '$1' is not available on node "*) ;;
         *) fail "cannot look for its disks: $listed" ;;
     esac
     left="$(printf '%s\n' "$listed" | awk '$1 ~ /:/ && $3 == "images" { print $1 }' | xargs)"
@@ -92,6 +112,7 @@ flock -w 100 9 || fail "an earlier command for this machine has not ended"
 case "$action" in
     create) create "$@" ;;
     start) start ;;
+    watch) watch ;;
     destroy) destroy "$@" ;;
 esac
 echo end

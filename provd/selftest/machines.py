@@ -1,7 +1,9 @@
 """Runs the commands for the machines of test installations, and destroys those that outlive their test."""
 
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from functools import partial
+from typing import NoReturn
 
 import trio
 from attrs import evolve, field, frozen
@@ -9,10 +11,10 @@ from attrs import evolve, field, frozen
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.errors import ClusterFailed, Conflict, SshFailed
+from provd.domain.errors import CannotInstall, ClusterFailed, Conflict, SshFailed
 from provd.domain.hosts import OperationId
 from provd.domain.installation.selftest import Selftest, SelftestRecord
-from provd.selftest.machine import destroy_command
+from provd.selftest.machine import destroy_command, watch_command
 from provd.store import operations
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
@@ -23,6 +25,16 @@ CREATE_SECONDS = 600.0
 """Some storages write zeros to each new disk."""
 DESTROY_SECONDS = 130.0
 RETRY_SECONDS = 60.0
+WATCH_SECONDS = 20.0
+
+LOOK_AT_NODE = "Check the tasks and the system log of that node."
+ENDED = {
+    "stopped": "was stopped: by somebody, or because its node ran out of memory",
+    "destroyed": "was destroyed",
+    "io-error": "cannot write to its disks. Its storage may be full",
+    "internal-error": "has crashed",
+}
+"""By the state of a machine that does not go on."""
 
 
 @frozen(eq=False)
@@ -43,6 +55,15 @@ class SelftestMachines:
             except SshFailed as exc:
                 raise ClusterFailed(str(exc)) from exc
         raise ClusterFailed(f"{node} did not answer within {seconds:.0f} s")
+
+    async def watch(self, record: SelftestRecord) -> NoReturn:
+        """Raises `CannotInstall` when the machine has ended. If its node is silent, a deadline applies."""
+        while True:
+            await trio.sleep(WATCH_SECONDS)
+            with suppress(ClusterFailed):
+                found = await self.run(record.test.place.node, watch_command(record.test), DESTROY_SECONDS)
+                if how := ENDED.get("".join(found["state"])):
+                    raise CannotInstall(f"The {record.machine} {how}.", advice=[LOOK_AT_NODE])
 
     async def destroy(self, operation_id: OperationId) -> SelftestRecord:
         """The record says whether that worked. `serve` tries again after the operation."""

@@ -92,6 +92,7 @@ def proof_of(test: Selftest, seen: Collection[Event]) -> Proof:
             *(f"{text}, which this test did not use" for text, is_seen in optional.items() if not is_seen),
             f"the real firmware of {model.name}, its boot order and its switch port",
             "the drivers for its network cards and disk controllers",
+            "its static address, its kernel arguments, and the sizes of its disks, volumes and ZFS cache",
             "power control",
             "the join, and the restore of its settings",
         ),

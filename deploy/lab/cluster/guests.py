@@ -21,6 +21,8 @@ class Refused(Exception):
 
 
 def qm(machine: Machine, words: list[str]) -> int:
+    if cluster_of(machine).read().faults.qm_warns:
+        print("user config - ignore invalid privilege 'VM.Monitor'", file=sys.stderr, flush=True)
     if words[0] in virtual_machines.VERBS:
         return virtual_machines.qm(machine, words)
     return _run(machine, "qemu", words)

@@ -52,6 +52,7 @@ class Faults:
     peer_no_quorum: bool = False
     firewall_on_after_join: bool = False  # a new node drops connections from unlisted addresses
     config_bump_between: bool = False  # once: config_version changes between addnode and corosync's start
+    qm_warns: bool = False  # before each reply, as with a role that has a privilege of release 8
     volumes_busy: bool = False  # `qm destroy` cannot remove the disks, and only warns
     addnode_errors: dict[str, str] = Factory(dict)  # "invalid corosync.conf", with these details
 

@@ -16,7 +16,7 @@ from provd.operations.kinds.definition import Definition, Phase
 from provd.operations.kinds.rebuild import REBUILD, in_state
 from provd.operations.steps import boot, selftest, set_up
 from provd.operations.steps.context import Context, Services
-from provd.selftest.machines import fate_of
+from provd.selftest.machines import LOOK_AT_NODE, fate_of
 from provd.store import hosts, images, operations, steps
 from provd.store.host_changes import Change
 from provd.store.machines import disk_selections, identities, selftests
@@ -67,7 +67,7 @@ def _explain(context: Context, reason: Reason) -> Reason:
     if failed is None or context.ending is not Outcome.FAILED:
         return evolve(reason, evidence=[*reason.evidence, fate_of(record)])
     advice = list(reason.advice)
-    if failed.name in CAUSES:
+    if failed.name in CAUSES and LOOK_AT_NODE not in advice:
         heard = context.services.network_start.trail.boot_of(record.test.vm.mac)
         stuck = heard.missing if heard is not None else None
         advice = [f"The machine {stuck.message}." if stuck else f"Usual causes: {CAUSES[failed.name]}."]
@@ -85,11 +85,11 @@ def _forget(services: Services, change: Change, host: Host, operation: Operation
 SELFTEST = Definition(
     phases=[
         Phase("create", "Create the virtual machine", [selftest.CREATE_MACHINE]),
-        in_state(State.PXE_READY, selftest.START_MACHINE, selftest.BOOT_MACHINE),
-        in_state(State.PXE_BOOTED, selftest.REACH_INSTALLER),
-        in_state(State.INSTALLING, boot.INSTALL),
-        in_state(State.INSTALLED, boot.START_SYSTEM),
-        in_state(State.FIRST_BOOT, set_up.LOG_IN, selftest.VERIFY),
+        in_state(State.PXE_READY, selftest.START_MACHINE, selftest.watched(selftest.BOOT_MACHINE)),
+        in_state(State.PXE_BOOTED, selftest.watched(selftest.REACH_INSTALLER)),
+        in_state(State.INSTALLING, selftest.watched(boot.INSTALL)),
+        in_state(State.INSTALLED, selftest.watched(boot.START_SYSTEM)),
+        in_state(State.FIRST_BOOT, selftest.watched(set_up.LOG_IN), selftest.VERIFY),
         Phase("destroy", "Destroy the virtual machine", [selftest.DESTROY_MACHINE]),
     ],
     on_start=_start,

@@ -67,7 +67,7 @@ def _row_number(log: InstallerLog) -> int:
 def _no_answer(hostname: str, log: InstallerLog) -> CannotInstall:
     return CannotInstall(
         f"The installer got no answer file: {log.error}",
-        evidence=[f"It has not touched any disk of {hostname}, and waits in a shell."],
+        evidence=[f"The installer itself has not touched any disk of {hostname}, and waits in a shell."],
         advice=[
             "Usual causes: the switch port forwards late, so make it an edge port (PortFast); the DHCP "
             "server did not answer; another network card got its address first, and cannot reach provd; or "

@@ -5,10 +5,11 @@ from datetime import timedelta
 from functools import partial
 
 import trio
+from attrs import evolve
 
 from provd.cluster.status.machine import describe_command, parse_description
 from provd.domain.activity import Event
-from provd.domain.errors import CannotInstall, ClusterFailed, DeadlinePassed
+from provd.domain.errors import CannotInstall, DeadlinePassed, Incomplete
 from provd.domain.installation.selftest import SelftestRecord
 from provd.domain.lifecycle import State, has_reached
 from provd.domain.operations import Outcome
@@ -17,7 +18,7 @@ from provd.operations.steps.boot import BOOT, START_INSTALLER, offer_installer
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
 from provd.selftest import machine, proof
-from provd.selftest.machines import DESTROY_SECONDS
+from provd.selftest.machines import DESTROY_SECONDS, fate_of
 from provd.store import activity, hosts, images
 from provd.store.database import Db
 from provd.store.host_changes import Change
@@ -119,8 +120,22 @@ async def _verify(context: Context) -> str:
 
 
 async def _destroy(context: Context) -> None:
-    if (await context.services.selftest_machines.destroy(context.operation.id)).note:
-        raise ClusterFailed("The installation has passed, but its machine was not destroyed.")
+    """The test has passed, also if its machine has to wait, for example for the end of a backup."""
+    if (record := await context.services.selftest_machines.destroy(context.operation.id)).note:
+        raise Incomplete(fate_of(record))
+
+
+def watched(step: Step) -> Step:
+    """The step fails at once if the machine ends."""
+
+    async def do(context: Context) -> str | None:
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(context.services.selftest_machines.watch, record_of(context))
+            detail = await step.do(context)
+            nursery.cancel_scope.cancel()
+        return detail
+
+    return evolve(step, do=do)
 
 
 CREATE_MACHINE = Step(

@@ -3,12 +3,12 @@
 from collections.abc import Sequence
 from typing import Any, TypedDict
 
-from provd.domain.activity import Activity
+from provd.domain.activity import Activity, Event
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome
 from provd.profile.restore import compare
-from provd.progress.failures import explain
+from provd.progress.failures import explain, with_erased
 from provd.progress.timeline import MILESTONES
 from provd.store import activity, hosts, operations, profile_steps
 from provd.store.cluster import snapshots
@@ -60,6 +60,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
             _evidence(parts, operation),
             wipe,
             installer_failed=bool(installer["error"]),
+            erased=_erased(parts, operation),
         ),
         "retry": _retry(operation, host) if newer is None else None,
         "again": TRAITS[operation.kind],
@@ -106,10 +107,16 @@ def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]
         return [*effects, TRAITS[operation.kind].stopped.format(host=name)]
     return [
         f"{name} is marked as failed and boots from its local disk.",
-        *(sentence.format(host=name) for sentence in MILESTONES[host.state].left),
+        *with_erased(
+            [one.format(host=name) for one in MILESTONES[host.state].left], _erased(parts, operation)
+        ),
         *effects,
         f"After that you can {'replace' if operation.kind is Kind.REPLACE else 'rebuild'} {name}.",
     ]
+
+
+def _erased(parts: Parts, operation: Operation) -> Sequence[Activity]:
+    return parts.store.read(lambda db: activity.milestones(db, operation.id, [Event.DISKS_ERASED]))
 
 
 def _host_of(parts: Parts, operation: Operation) -> Host | None:

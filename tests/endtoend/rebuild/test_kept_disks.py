@@ -141,3 +141,15 @@ async def test_the_question_names_the_guests_that_have_stayed(tmp_path):
         operation = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", body, expect=202)
         await world.reported(operation, Event.DISKS_UNDECIDED)
         assert "of the guests 100" in (await answer(world, operation, "--erase-too", THIRD)).err
+
+
+async def test_a_failure_before_the_installation_names_the_disk_that_is_erased_already(world):
+    await world.start()
+    machine = world.machine(disks=drives(4))
+    write_old_raidz(machine, *SLOTS)
+    machine.faults.port_forwards_late = True
+    operation, _ = await asked(world, machine, **MIRROR)
+    await answer(world, operation, "--erase-too", THIRD, "--yes")
+    assert (await world.until_over(operation))["outcome"] == "failed"
+    page = (await world.client.get(f"/ops/{operation['id']}")).text
+    assert THIRD in page.partition("<li>The live system has erased")[2].partition("</li>")[0]

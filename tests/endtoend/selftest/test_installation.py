@@ -10,6 +10,15 @@ from attrs import evolve
 from deploy.lab.homelab import ROOT_PASSWORD_HASH, free_port
 from endtoend.inventory import TYPE_ID, new_inventory, use_inventory
 from endtoend.selftest.bench import MIRROR
+from provd.config.provisioning import Unknown
+from provd.domain.hosts import Mac
+from provd.domain.machines.hardware import Hardware
+from provd.images.signed_loaders import SHIM
+from provd.netboot.database_policy import HostBootPolicy
+from provd.store.change_signal import ChangeSignal
+from provd.store.database import now, open_store
+from provd.store.host_changes import Fleet
+from provd.store.machines import hardware
 from provd.system.keys import Seal
 
 
@@ -20,6 +29,7 @@ async def first_use(bench):
 
 async def test_the_command_proves_a_mirror_and_leaves_nothing(bench):
     await bench.start(MIRROR)
+    bench.world.set_faults(qm_warns=True)
     nodes = bench.world.member_states()
     assert "provd selftest pve3" in (await first_use(bench))["advice"]
     unconfirmed = await bench.command("selftest", "pve3")
@@ -127,7 +137,7 @@ async def test_a_machine_that_never_boots_names_the_network(bench):
 
 async def test_a_changed_data_disk_fails_and_ends_the_proof(bench):
     def damage(machine):
-        with (machine.directory / "disks/sdb/data").open("r+b") as disk:
+        with (machine.directory / "disks/sda/data").open("r+b") as disk:
             disk.seek(20 << 20)
             disk.write(b"\0")
 
@@ -206,3 +216,31 @@ async def test_blocked_and_wrong_requests_start_nothing(bench):
     bench.world.set_faults(peer_no_quorum=True)
     assert list(await bench.check()) == ["cluster"]
     assert (bench.guests, bench.world.rows("SELECT * FROM selftests")) == ([], [])
+
+
+@pytest.mark.parametrize(("state", "cause"), [("stopped", "was stopped"), ("io-error", "may be full")])
+async def test_a_machine_that_ends_fails_the_test_at_once(bench, monkeypatch, state, cause):
+    def end(machine):
+        machine.faults.never_powers_on = True
+        with bench.world.cluster.edit() as cluster:
+            cluster.guests[0].status = state
+
+    monkeypatch.setattr("provd.selftest.machines.WATCH_SECONDS", 1)
+    await bench.start()
+    bench.hypervisor.prepare = end
+    over, _ = await bench.run()
+    assert (cause in over["cause"], "Usual causes" in over["detail"], bench.guests) == (True, False, [])
+
+
+@pytest.mark.parametrize(("secure_boot", "loader"), [(True, SHIM), (False, None)])
+async def test_the_loader_fits_the_machine_whatever_its_model_has_reported(bench, secure_boot, loader):
+    await bench.start(secure_boot=secure_boot)
+    bench.with_fault(never_powers_on=True)
+    operation = await bench.begin()
+    await bench.world.until({"id": operation["host_id"]}, "pxe_ready")
+    mac = Mac((await bench.result(operation))["mac"])
+    with open_store(bench.world.database) as store:
+        old = Hardware(identity="known", product="", installer=(9, 2), links=(), disks=())
+        await store.write(lambda db: hardware.keep(db, 1, old, now()))
+        policy = HostBootPolicy(Fleet(store, ChangeSignal()), Unknown.LOG, print, has_shim=lambda: True)
+        assert policy.policy(mac).loader == loader

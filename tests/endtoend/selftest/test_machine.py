@@ -57,6 +57,10 @@ async def test_a_machine_with_somebody_elses_disk_stays(bench, kept):
     file.write_text(f"{before}scsi3: local-lvm:vm-{kept['vmid']}-disk-9,size=900G\n")
     assert "scsi3" in (await destroy(bench, 502))["detail"]
     assert [guest.status for guest in bench.guests] == ["running"]
+    # Nothing uses a detached disk, so the machine at least gives its memory back.
+    file.write_text(f"{before}unused0: local-lvm:vm-{kept['vmid']}-disk-9\n")
+    assert "unused0" in (await destroy(bench, 502))["detail"]
+    assert [guest.status for guest in bench.guests] == ["stopped"]
     file.write_text(before)
     assert (await destroy(bench))["machine_exists"] is False
 
@@ -71,11 +75,11 @@ async def test_a_node_that_is_off_delays_the_end(bench, kept):
     assert bench.guests == []
 
 
-async def test_disks_that_stay_are_no_success(bench):
+async def test_disks_that_stay_are_named(bench):
     await bench.start()
     bench.world.set_faults(volumes_busy=True)
     over, result = await bench.run(keep_minutes=60)
-    assert (over["outcome"], result["machine_exists"], result["keep_until"]) == ("failed", True, None)
+    assert (over["outcome"], result["machine_exists"], result["keep_until"]) == ("done", True, None)
     assert f"local-lvm:vm-{result['vmid']}-disk-sata0" in over["detail"]
 
 
