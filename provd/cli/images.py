@@ -43,7 +43,7 @@ def list_images(client: Client, output: str) -> None:
             one["release"],
             size(one["size"]),
             minute(one["imported_at"]),
-            "yes" if one.get("proven_by") else "not yet",
+            "yes" if one.get("proven_by") else "wrong result" if one.get("refuted_by") else "not yet",
             "default" if one["is_default"] else "",
         )
         for one in found["images"]

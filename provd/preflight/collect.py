@@ -216,6 +216,7 @@ class Preflight:
             profile=HostProfiles(self._server_types).of(host),
             image=ExternalInstaller(elsewhere) if elsewhere else image.release if image else None,
             image_is_new=not elsewhere and image is not None and image.proven_by is None,
+            image_refuted_by=image.refuted_by if image is not None and not elsewhere else None,
             boot_mode=self._boot_mode(image),
             image_processor=self._image_processor(image),
             public_url=self._config.server.public_url,

@@ -106,6 +106,8 @@ class Facts(AbsenceFacts):
     """The release to be installed, e.g. `9.2-1`. None: there is no image."""
     image_is_new: bool = False
     """provd has never installed it successfully."""
+    image_refuted_by: int | None = None
+    """The test installation that has found a wrong result."""
     image_processor: Processor | None = None
     boot_mode: BootMode = BootMode.PLAIN
     public_url: str

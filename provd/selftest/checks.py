@@ -2,6 +2,7 @@
 
 import secrets
 from collections.abc import Sequence
+from contextlib import suppress
 from functools import partial
 
 import trio
@@ -24,6 +25,7 @@ from provd.domain.installation.selftest import (
     DATA_BYTES,
     DISK_GIB,
     LONGEST_KEEP_MINUTES,
+    NAME,
     Model,
     Selftest,
     SelftestOrder,
@@ -37,15 +39,13 @@ from provd.images.installer_access import InstallerAccess
 from provd.images.installer_mode import installer_of
 from provd.installer import memory
 from provd.installer.plan import plan_or_reason
-from provd.selftest.machines import SelftestMachines, fate_of
+from provd.selftest.machines import ASK_SECONDS, SelftestMachines, fate_of
 from provd.selftest.node import Firmware, Offer, offer_command, parse_offer
 from provd.selftest.placement import Candidate, Needs, best_placement
 from provd.store import hosts, images, operations
 from provd.store.database import Db
 from provd.store.images import Image
 from provd.store.machines import hardware, selftests
-
-ASK_SECONDS = 20.0
 
 
 @frozen(kw_only=True)
@@ -118,7 +118,13 @@ class SelftestChecks:
             vlan=request.vlan,
         )
         placement = best_placement([candidates[one.name] for one in chosen], needs)
-        checks = [*read(_other_tests), alike, *self._installer(image, plan), *placement.checks]
+        checks = [
+            *read(_other_tests),
+            *await self._strays(),
+            alike,
+            *self._installer(image, plan),
+            *placement.checks,
+        ]
         if placement.place is None or any(check.blocks for check in checks):
             return CheckedSelftest(checks=checks)
         test = Selftest(
@@ -149,6 +155,20 @@ class SelftestChecks:
                 no_quorum = impossible("cluster", "The cluster has no quorum, so it cannot create a guest.")
                 return sorted(cluster.nodes, key=lambda one: one.name) if cluster.quorate else no_quorum
         return unknown("cluster", "provd could not read the cluster.", problem, "See `provd cluster check`.")
+
+    async def _strays(self) -> list[Check]:
+        """The machines of tests that this database does not know, for example after a restore."""
+        known = {
+            one.test.vm.vmid for one in self.machines.fleet.store.read(partial(selftests.latest, limit=0))
+        }
+        with trio.move_on_after(ASK_SECONDS), suppress(ClusterFailed):
+            guests = await self.machines.admin.guests(None, avoid="")
+            if strays := [one.label for one in guests if one.name.startswith(NAME) and one.vmid not in known]:
+                message = (
+                    f"These guests look like machines of tests that provd does not know: {listed(strays)}."
+                )
+                return [warning("old machines", message, advice="Destroy them in Proxmox VE.")]
+        return []
 
     async def _read(self, nodes: dict[str, Node]) -> dict[str, Candidate]:
         machines = self.machines
@@ -208,7 +228,7 @@ class SelftestChecks:
         if is_read:
             fewer = f" It has {len(plan.disks)} disks." if len(plan.disks) != model.disks else ""
             return plan, model, ok("layout", f"{message}, like a rebuild of {name}.{fewer}")
-        message += f". provd could not read {name}, so this is from its settings and earlier reports."
+        message += f". provd could not read all that from {name}, so it used settings and earlier reports."
         return plan, model, warning("layout", message, advice="Check that it is what you want to test.")
 
     def _installer(self, image: Image | None, plan: InstallPlan) -> list[Check]:

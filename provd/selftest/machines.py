@@ -26,11 +26,13 @@ CREATE_SECONDS = 600.0
 DESTROY_SECONDS = 130.0
 RETRY_SECONDS = 60.0
 WATCH_SECONDS = 20.0
+ASK_SECONDS = 20.0
 
+DESTROYED = "destroyed"
 LOOK_AT_NODE = "Check the tasks and the system log of that node."
 ENDED = {
     "stopped": "was stopped: by somebody, or because its node ran out of memory",
-    "destroyed": "was destroyed",
+    DESTROYED: "was destroyed",
     "io-error": "cannot write to its disks. Its storage may be full",
     "internal-error": "has crashed",
 }
@@ -60,10 +62,16 @@ class SelftestMachines:
         """Raises `CannotInstall` when the machine has ended. If its node is silent, a deadline applies."""
         while True:
             await trio.sleep(WATCH_SECONDS)
-            with suppress(ClusterFailed):
-                found = await self.run(record.test.place.node, watch_command(record.test), DESTROY_SECONDS)
-                if how := ENDED.get("".join(found["state"])):
-                    raise CannotInstall(f"The {record.machine} {how}.", advice=[LOOK_AT_NODE])
+            if how := ENDED.get(await self.state(record)):
+                raise CannotInstall(f"The {record.machine} {how}.", advice=[LOOK_AT_NODE])
+
+    async def state(self, record: SelftestRecord) -> str:
+        """As `qm status` has it, or `DESTROYED`. Empty: it is unknown."""
+        with suppress(ClusterFailed):
+            return "".join(
+                (await self.run(record.test.place.node, watch_command(record.test), ASK_SECONDS))["state"]
+            )
+        return ""
 
     async def destroy(self, operation_id: OperationId) -> SelftestRecord:
         """The record says whether that worked. `serve` tries again after the operation."""

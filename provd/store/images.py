@@ -11,7 +11,12 @@ from provd.domain.installation.products import Product
 from provd.store.database import Db, moment, timestamp
 
 _IMAGES = "SELECT * FROM images LEFT JOIN proven_images USING (sha256)"
-_SHA256 = "SELECT sha256 FROM images JOIN operations ON images.id = image_id WHERE operations.id = :id"
+_PROVE = """
+    INSERT INTO proven_images
+    SELECT sha256, operations.id, ? FROM images JOIN operations ON images.id = image_id
+     WHERE operations.id = ?
+    ON CONFLICT DO UPDATE SET operation_id = excluded.operation_id, is_wrong = excluded.is_wrong
+"""
 
 
 @frozen(kw_only=True)
@@ -40,6 +45,8 @@ class Image(NewImage):
     is_default: bool
     proven_by: OperationId | None = None
     """The last operation that has installed its ISO successfully."""
+    refuted_by: OperationId | None = None
+    """The test installation in which it has made a wrong system, or has changed the data disk."""
 
 
 def add(db: Db, image: NewImage, at: datetime) -> Image:
@@ -143,21 +150,18 @@ def _image(row: sqlite3.Row) -> Image:
         prepared_sha256=row["prepared_sha256"],
         imported_at=moment(row["imported_at"]),
         is_default=bool(row["is_default"]),
-        proven_by=row["operation_id"],
+        proven_by=None if row["is_wrong"] else row["operation_id"],
+        refuted_by=row["operation_id"] if row["is_wrong"] else None,
     )
 
 
 def set_proven(db: Db, operation_id: OperationId) -> None:
-    """The system that this operation has installed works."""
-    db.execute(
-        f"INSERT OR REPLACE INTO proven_images SELECT ({_SHA256}), :id WHERE EXISTS ({_SHA256})",
-        {"id": operation_id},
-    )
+    """The system that this operation has installed works. That does not outweigh a test, which sees more."""
+    db.execute(f"{_PROVE} WHERE NOT is_wrong", (False, operation_id))
 
 
-def forget_proof(db: Db, operation_id: OperationId) -> None:
-    """This operation has shown that its image installs a wrong system."""
-    db.execute(f"DELETE FROM proven_images WHERE sha256 IN ({_SHA256})", {"id": operation_id})
+def set_tested(db: Db, operation_id: OperationId, *, is_wrong: bool) -> None:
+    db.execute(_PROVE, (is_wrong, operation_id))
 
 
 def installed(db: Db) -> dict[HostId, Image]:

@@ -71,6 +71,8 @@ class ImageView(TypedDict):
     memory_needed_mib: int
     proven_by: int | None
     """The last operation that has installed it successfully. null: there is none."""
+    refuted_by: int | None
+    """The test installation that has found a wrong result. Only a test that passes clears it."""
 
 
 class JobView(TypedDict):
@@ -313,6 +315,7 @@ def image_view(image: Image) -> ImageView:
         "is_default": image.is_default,
         "memory_needed_mib": memory_needed(installer_of(image)),
         "proven_by": image.proven_by,
+        "refuted_by": image.refuted_by,
     }
 
 

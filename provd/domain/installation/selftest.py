@@ -16,6 +16,8 @@ MOST_DISKS = 5
 DATA_BYTES = 32 << 20
 LONGEST_KEEP_MINUTES = 24 * 60
 
+NAME = "provd-test-"
+"""The beginning of the name of each machine."""
 FIRST_VMID, VMIDS = 900_000_000, 100_000_000
 """Destroying a guest also deletes the permissions and jobs of its ID, which a low one may have from a former
 guest."""
@@ -86,7 +88,7 @@ class Vm:
         return cls(
             mark=mark,
             vmid=FIRST_VMID + int(more[:12], 16) % VMIDS,
-            name=f"provd-test-{more[12:18]}",
+            name=f"{NAME}{more[12:18]}",
             mac=Mac.parse(f"02{more[18:28]}"),
             uuid=str(UUID(more[32:], version=4)),
             serial=f"PROVD{more[12:22].upper()}",

@@ -32,10 +32,12 @@ from provd.operations.create_cluster import forget_cluster, require_no_operation
 from provd.store.cluster import members
 from provd.store.cluster.members import RememberedMember
 from provd.store.host_changes import Change, Fleet
+from provd.store.machines import selftests
 from provd.system.http_client import open_client
 from provd.system.keys import KeyPair
 
 UNDO_SECONDS = 45.0
+DISCONNECTED = "the cluster was disconnected. Destroy it in Proxmox VE"
 WRITE_SECONDS = 10.0
 REVOKE_SECONDS = 45.0
 """For each member."""
@@ -166,6 +168,10 @@ class ClusterConnector:
             if row is None or known.token is None or known.key is None:
                 raise Conflict("provd is not connected to a cluster")
             self.fleet.store.read(require_no_operations)
+            if (tests := self.fleet.store.read(selftests.left_over)) and not force:
+                raise Conflict(
+                    f"a test has left the {tests[0].machine}. Run `provd selftest --destroy` first"
+                )
             failures = await self._revoke(known.key, known.token)
             left = [user_remains(known.token.user), key_remains(known.key)] if failures else []
             if failures and not force:
@@ -174,8 +180,12 @@ class ClusterConnector:
                     advice=["Try again when the cluster has quorum, or disconnect anyway"],
                 )
 
+            left += [f"Destroy the {one.machine}, which a test has left" for one in tests]
+
             def write(change: Change) -> None:
                 forget_cluster(change)
+                for one in tests:
+                    selftests.set_fate(change.db, one.operation_id, is_gone=True, note=DISCONNECTED)
                 result = ". ".join(left) or "provd's API token and SSH key were removed and verified"
                 change.note(
                     NewActivity(

@@ -18,7 +18,7 @@ from provd.operations.steps.boot import BOOT, START_INSTALLER, offer_installer
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
 from provd.selftest import machine, proof
-from provd.selftest.machines import DESTROY_SECONDS, fate_of
+from provd.selftest.machines import DESTROY_SECONDS, DESTROYED, fate_of
 from provd.store import activity, hosts, images
 from provd.store.database import Db
 from provd.store.host_changes import Change
@@ -39,16 +39,15 @@ async def _create(context: Context) -> str:
     return record.machine
 
 
-async def _keep_or_destroy(context: Context) -> str | None:
+async def _keep_or_destroy(context: Context) -> None:
     """A cancelled test keeps nothing, and neither does one whose machine has nothing to show."""
-    record = record_of(context)
+    record, machines = record_of(context), context.services.selftest_machines
     has_screen = context.has_done(START_MACHINE.name) and record.proof is None
-    if record.test.keep_minutes and has_screen and context.ending is Outcome.FAILED:
-        if record.keep_until is None:
-            await context.fleet.change(partial(_keep, record))
-        return None
-    await context.services.selftest_machines.destroy(record.operation_id)
-    return None
+    keeps = record.test.keep_minutes and has_screen and context.ending is Outcome.FAILED
+    if not keeps or await machines.state(record) == DESTROYED:
+        await machines.destroy(record.operation_id)
+    elif record.keep_until is None:
+        await context.fleet.change(partial(_keep, record))
 
 
 def _keep(record: SelftestRecord, change: Change) -> None:
@@ -102,7 +101,9 @@ async def _verify(context: Context) -> str:
         found = proof.parse_installed(await context.run(proof.installed_command(test)), layout)
     digest = await trio.to_thread.run_sync(machine.data_digest, test.vm)
     if faults := list(proof.faults(test, found, digest)):
-        await context.fleet.change(lambda change: images.forget_proof(change.db, context.operation.id))
+        await context.fleet.change(
+            lambda change: images.set_tested(change.db, context.operation.id, is_wrong=True)
+        )
         raise CannotInstall(" ".join(faults), advice=["Do not rebuild a node with this image."])
     if unread := list(proof.unread(found)):
         raise CannotInstall(f"provd could not read from the new system: {', '.join(unread)}.")
@@ -111,7 +112,7 @@ async def _verify(context: Context) -> str:
         seen = [one for one in proof.EVENTS if activity.has_in(change.db, context.operation.id, [one])]
         shown = proof.proof_of(test, seen)
         selftests.set_proof(change.db, context.operation.id, shown)
-        images.set_proven(change.db, context.operation.id)
+        images.set_tested(change.db, context.operation.id, is_wrong=False)
         message = f"proven: {'; '.join(shown.proven)}. Not proven: {'; '.join(shown.unproven)}"
         change.note(context.activity(Event.SELFTEST_PASSED, message))
 

@@ -25,6 +25,12 @@ def image(facts: Facts) -> Check:
 
 
 def first_use(facts: Facts) -> Check | None:
+    if (test := facts.image_refuted_by) is not None:
+        return blocked(
+            "first use",
+            f"In test installation {test}, this image has made a wrong system or has changed a data disk.",
+            advice=f"See `provd operation show {test}`. Use another image, or repeat the test.",
+        )
     if not facts.image_is_new or facts.member is None or not facts.member.online:
         return None
     name = facts.host.hostname

@@ -10,10 +10,11 @@ CREATE TABLE selftests (                            -- test installations, and t
 
 CREATE TABLE proven_images (                        -- by checksum, so that a new import keeps the proof
     sha256            TEXT PRIMARY KEY,
-    operation_id      INTEGER NOT NULL REFERENCES operations (id)   -- the last one that has installed it
+    operation_id      INTEGER NOT NULL REFERENCES operations (id),  -- the last one that has installed it
+    is_wrong          INTEGER NOT NULL              -- that was a test, and it has found a wrong result
 ) STRICT;
 
 INSERT INTO proven_images
-SELECT sha256, max(operations.id) FROM operations JOIN images ON images.id = image_id
+SELECT sha256, max(operations.id), 0 FROM operations JOIN images ON images.id = image_id
  WHERE kind IN ('rebuild', 'replacement') AND outcome = 'done'
  GROUP BY sha256;

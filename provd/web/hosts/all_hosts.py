@@ -139,7 +139,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             renewal=renewal,
             last_page=-(-len(found) // ON_A_PAGE),
             paused=[
-                paused_view(parts, one, everyone[one.host_id])
+                paused_view(parts, one, everyone.get(one.host_id) or parts.fleet.host(one.host_id))
                 for one in busy.values()
                 if one.paused and one.host_id
             ],

@@ -91,6 +91,7 @@ async def test_the_machine_gets_nothing_of_a_real_host(bench):
     )
     assert ROOT_PASSWORD_HASH not in answer.decode()
     assert tomllib.loads(answer.decode())["network"] == {"source": "from-dhcp"}
+    assert tomllib.loads(answer.decode())["global"]["reboot-on-error"] is False
     for path in (
         "/api/hosts",
         f"/api/hosts?id={host['id']}",
@@ -135,7 +136,7 @@ async def test_a_machine_that_never_boots_names_the_network(bench):
     assert "VLAN" in over["advice"][0]
 
 
-async def test_a_changed_data_disk_fails_and_ends_the_proof(bench):
+async def test_a_changed_data_disk_blocks_the_image_until_a_test_passes(bench):
     def damage(machine):
         with (machine.directory / "disks/sda/data").open("r+b") as disk:
             disk.seek(20 << 20)
@@ -148,6 +149,15 @@ async def test_a_changed_data_disk_fails_and_ends_the_proof(bench):
     assert (over["cause"], result["proven"]) == ("The installation has changed the data disk.", [])
     assert (await bench.image())["proven_by"] is None
     assert "Retry" not in over["detail"]
+    new = await bench.world.register(machine := bench.world.machine(5))
+    await bench.world.call("POST", f"/api/hosts/{new['id']}/rebuild", {}, expect=409)
+    forced = await bench.world.rebuild(new, force=new["hostname"])
+    bench.world.power_on(machine)
+    assert (await bench.world.until_over(forced))["outcome"] == "done"
+    assert (await first_use(bench))["result"] == "blocked"
+    bench.with_fault()
+    await bench.run()
+    assert await first_use(bench) is None
 
 
 async def test_a_data_disk_that_cannot_be_read_is_no_success(bench):
@@ -158,6 +168,7 @@ async def test_a_data_disk_that_cannot_be_read_is_no_success(bench):
         "failed",
         "provd could not read from the new system: the data disk.",
     )
+    assert (await bench.image())["proven_by"] is None
 
 
 async def test_a_question_about_disks_is_a_failure(bench):

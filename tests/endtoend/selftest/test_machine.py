@@ -1,9 +1,13 @@
 """provd destroys the machine of a test, also later, and never anything else."""
 
 import pytest
+import trio
 
 from deploy.lab.cluster import ha
 from deploy.lab.cluster.state import Guest
+from endtoend.cluster.test_connect import connect
+from endtoend.selftest.bench import Bench
+from endtoend.world import open_world
 
 
 @pytest.fixture
@@ -97,3 +101,65 @@ def boots(progress):
     return any(
         row["name"] == "boot" and row["since"] for phase in progress["steps"] for row in phase["steps"]
     )
+
+
+async def test_a_machine_that_somebody_has_destroyed_is_not_called_kept(bench, monkeypatch):
+    def destroy_by_hand(machine):
+        machine.faults.never_powers_on = True
+        with bench.world.cluster.edit() as state:
+            state.guests.clear()
+
+    monkeypatch.setattr("provd.selftest.machines.WATCH_SECONDS", 1)
+    await bench.start()
+    bench.hypervisor.prepare = destroy_by_hand
+    over, result = await bench.run(keep_minutes=60)
+    assert ("was destroyed" in over["cause"], result["machine_exists"]) == (True, False)
+
+
+async def test_of_two_simultaneous_tests_one_starts(bench):
+    async def begin():
+        statuses.append((await bench.world.client.post("/api/selftests", json={})).status_code)
+
+    statuses = []
+    await bench.start()
+    bench.with_fault(never_powers_on=True)
+    async with trio.open_nursery() as nursery:
+        nursery.start_soon(begin)
+        nursery.start_soon(begin)
+    assert (sorted(statuses), len(bench.world.rows("SELECT * FROM hosts"))) == ([202, 409], 2)
+
+
+async def test_a_restored_database_pauses_its_test_and_names_machines_that_it_does_not_know(bench):
+    world, backup = bench.world, str(bench.world.lab.directory / "backup.db")
+    await bench.start()
+    bench.with_fault(never_powers_on=True)
+    await world.until({"id": (await bench.begin())["host_id"]}, "pxe_ready")
+    await bench.command("backup", backup)
+    await world.stop()
+    await bench.command("restore", backup, "--yes")
+    with world.cluster.edit() as state:
+        state.guests.append(Guest(vmid=900000001, node="pve1", name="provd-test-123456"))
+    await world.start()
+
+    assert 'id="paused-1"' in (await world.client.get("/")).text
+    assert (await bench.check())["old machines"]["message"].endswith(": 900000001 provd-test-123456.")
+    await world.call("POST", "/api/operations/1/cancel")
+    assert [guest.vmid for guest in bench.guests] == [900000001]
+
+
+async def test_a_disconnection_does_not_forget_a_kept_machine(tmp_path):
+    def forget(document):
+        del document["proxmox"]["existing_node"], document["proxmox"]["join_fingerprint"]
+        del document["credentials"]["cluster_password_file"]
+
+    async with open_world(tmp_path / "lab", members=2) as world:
+        world.configure(forget)
+        bench = Bench(world, world.hypervisor())
+        await bench.start()
+        await connect(world)
+        bench.with_fault(write_error=True)
+        _, result = await bench.run(keep_minutes=60, like="pve3")
+        refused = await bench.command("cluster", "disconnect", "--yes")
+        assert (refused.status, "selftest --destroy" in refused.err) == (1, True)
+        forced = await bench.command("cluster", "disconnect", "--yes", "--force")
+        assert (forced.status, str(result["vmid"]) in forced.out + forced.err) == (0, True)

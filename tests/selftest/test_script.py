@@ -1,0 +1,73 @@
+"""The script for the virtual machine, on a node whose qm only records its calls."""
+
+import fcntl
+import os
+import subprocess
+
+import pytest
+
+from deploy.lab.machine.root_directory import write_file
+from provd.selftest.machine import create_command, destroy_command, start_command
+from selftest.test_proof import TEST, VM
+
+MARKED = f"#Mark%3A {VM.mark}\n"
+COMPLETE = f"{MARKED}sata0: local:disk,serial={VM.data_disk}\n"
+
+
+@pytest.fixture
+def run(tmp_path):
+    """Returns the error, and the verbs that qm got."""
+
+    def run(command, config=None, pvesm="", mounted=True, flock=None):
+        (tmp_path / "run").mkdir(exist_ok=True)
+        node = tmp_path / "etc/pve/nodes/pve2"
+        (node / "qemu-server").mkdir(parents=True)
+        if mounted:
+            (tmp_path / "etc/pve/local").symlink_to(node)
+        if config is not None:
+            write_file(node / f"qemu-server/{VM.vmid}.conf", config)
+        programs = {"qm": f'echo "$1" >>{tmp_path}/calls; echo status: stopped', "pvesm": pvesm}
+        for name, text in (programs | ({"flock": flock} if flock else {})).items():
+            write_file(tmp_path / "bin" / name, f"#!/bin/sh\n{text}\n")
+            (tmp_path / "bin" / name).chmod(0o755)
+        write_file(tmp_path / "calls", "")
+        environ = {"PROVD_ROOT": str(tmp_path), "PATH": f"{tmp_path}/bin:/usr/bin:/bin"}
+        done = subprocess.run(["sh", "-c", command(TEST)], env=environ, capture_output=True, text=True)
+        assert done.stdout.endswith("end\n") is (done.returncode == 0)
+        return done.stderr.strip(), (tmp_path / "calls").read_text().split()
+
+    return run
+
+
+@pytest.mark.parametrize("command", [create_command, start_command])
+def test_another_guest_with_its_id_is_not_touched(run, command):
+    assert run(command, "memory: 512\n") == (f"virtual machine {VM.vmid} lacks the mark of this test", [])
+
+
+@pytest.mark.parametrize(("config", "calls"), [(MARKED, ["set"]), (COMPLETE, [])])
+def test_a_repeated_creation_does_only_what_is_left(run, config, calls):
+    assert run(create_command, config) == ("", calls)
+
+
+@pytest.mark.parametrize(
+    ("node", "error"),
+    [
+        ({"mounted": False}, "/etc/pve is not mounted"),
+        ({"config": COMPLETE}, "its configuration still exists"),
+        ({"pvesm": "echo storage is not online >&2; exit 255"}, "cannot look for its disks"),
+        ({"pvesm": "echo a warning; echo \"storage 'local' does not exist\"; exit 255"}, ""),
+    ],
+)
+def test_only_a_look_at_the_node_says_that_nothing_is_left(run, node, error):
+    assert run(destroy_command, **node)[0].partition(":")[0] == error
+
+
+def test_a_destruction_waits_for_a_creation_that_still_runs(run, tmp_path):
+    (tmp_path / "run").mkdir()
+    lock = os.open(tmp_path / "run", os.O_RDONLY)
+    try:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        error, calls = run(destroy_command, COMPLETE, flock='exec /usr/bin/flock -n "$3"')
+    finally:
+        os.close(lock)
+    assert ("has not ended" in error, calls) == (True, [])
