@@ -12,22 +12,22 @@ _SCRIPT = files(__package__).joinpath("machine.sh").read_text()
 
 def create_command(test: Selftest) -> str:
     return _command(
-        "create", test.vm, _data_line(test.vm), str(DATA_BYTES), *_disks(test), "--", *_options(test)
+        "create", test, _data_line(test.vm), str(DATA_BYTES), *_disks(test), "--", *_options(test)
     )
 
 
 def start_command(test: Selftest) -> str:
-    return _command("start", test.vm)
+    return _command("start", test)
 
 
 def watch_command(test: Selftest) -> str:
     """It prints the `state`, unless the machine has moved."""
-    return _command("watch", test.vm)
+    return _command("watch", test)
 
 
 def destroy_command(test: Selftest) -> str:
     """It prints `unmarked` or `moved NODE` if it leaves the machine."""
-    return _command("destroy", test.vm, test.place.storage)
+    return _command("destroy", test)
 
 
 def data_digest(vm: Vm) -> str:
@@ -36,8 +36,9 @@ def data_digest(vm: Vm) -> str:
     return sha256((line * (DATA_BYTES // len(line) + 1))[:DATA_BYTES]).hexdigest()
 
 
-def _command(action: str, vm: Vm, *arguments: str) -> str:
-    return shell(_SCRIPT, action, str(vm.vmid), vm.mark, vm.serial, *arguments)
+def _command(action: str, test: Selftest, *arguments: str) -> str:
+    vm = test.vm
+    return shell(_SCRIPT, action, str(vm.vmid), vm.mark, vm.serial, test.place.storage, *arguments)
 
 
 def _data_line(vm: Vm) -> str:

@@ -1,9 +1,9 @@
 # shellcheck shell=sh
 # Creates, starts, watches and destroys the virtual machine of a test installation. Each action can be repeated.
-# Arguments: the action, the ID, the mark, the beginning of the disks' serial numbers, and those of the action.
+# Arguments: the action, the ID, the mark, the beginning of the disks' serial numbers, their storage, and those of the action.
 
-action=$1 id=$2 mark=$3 serial=$4
-shift 4
+action=$1 id=$2 mark=$3 serial=$4 storage=$5
+shift 5
 r="${PROVD_ROOT:-}"
 config="$r/etc/pve/local/qemu-server/$id.conf"
 
@@ -14,7 +14,7 @@ fail() {
 
 # qm keeps working if provd hangs up. QEMU must not inherit the lock.
 run() {
-    said="$(qm "$@" 2>&1 9<&-)" || fail "qm $1: $(printf '%s\n' "$said" | tail -n 3)"
+    said="$(qm "$@" 2>&1 9<&-)" || fail "qm $1: $(printf '%s\n' "$said" | grep -v ^transferred | tail -n 3)"
 }
 
 # Proxmox VE can print warnings about its configuration before each reply.
@@ -22,6 +22,14 @@ read_state() {
     run status "$id"
     state="$(printf '%s\n' "$said" | sed -n 's/^status: //p')"
     [ -n "$state" ] || fail "qm status: $said"
+}
+
+read_volumes() {
+    listed="$(pvesm list "$storage" --vmid "$id" 2>&1)" || case "$listed" in
+        *"storage '$storage' does not exist" | *"storage '$storage' is not available on node "*) ;;
+        *) fail "cannot look for its disks: $listed" ;;
+    esac
+    volumes="$(printf '%s\n' "$listed" | awk '$1 ~ /:/ && $3 == "images" { print $1 }' | xargs)"
 }
 
 # The description is a comment at the top of the file.
@@ -44,7 +52,11 @@ create() {
         shift
     done
     shift
-    [ -e "$config" ] || run create "$id" "$@"
+    if [ ! -e "$config" ]; then
+        read_volumes
+        [ -z "$volumes" ] || fail "$storage already has disks with the ID $id"
+        run create "$id" "$@"
+    fi
     require_own
     ! grep -q "serial=${serial}DATA" "$config" || return 0
     data="$(mktemp "$r/run/provd-selftest.XXXXXX")" || exit
@@ -53,7 +65,13 @@ create() {
     [ "$(wc -c <"$data")" = "$size" ] || fail "cannot write $data"
     set -f
     # shellcheck disable=SC2086  # The options have no spaces, and the last one ends with import-from=.
-    run set "$id" $disks"$data"
+    (run set "$id" $disks"$data") && return
+    # qm can forget a disk that it has just made. The ID had none before.
+    read_volumes
+    for volume in $volumes; do
+        grep -qF "$volume" "$config" || pvesm free "$volume" >/dev/null 2>&1
+    done
+    exit 1
 }
 
 start() {
@@ -76,7 +94,6 @@ watch() {
     echo "state $state"
 }
 
-# The argument is the storage.
 destroy() {
     for found in "$r"/etc/pve/nodes/*/qemu-server/"$id.conf"; do
         [ -e "$found" ] || continue
@@ -97,12 +114,8 @@ destroy() {
         [ ! -e "$config" ] || fail "its configuration still exists"
     done
     # qm only warns about a disk that it cannot remove.
-    listed="$(pvesm list "$1" --vmid "$id" 2>&1)" || case "$listed" in
-        *"storage '$1' does not exist" | *"storage '$1' is not available on node "*) ;;
-        *) fail "cannot look for its disks: $listed" ;;
-    esac
-    left="$(printf '%s\n' "$listed" | awk '$1 ~ /:/ && $3 == "images" { print $1 }' | xargs)"
-    [ -z "$left" ] || fail "its disks still exist: $left. Remove each with \`pvesm free\`"
+    read_volumes
+    [ -z "$volumes" ] || fail "its disks still exist: $volumes. Remove each with \`pvesm free\`"
 }
 
 [ -e "$r/etc/pve/local" ] || fail "/etc/pve is not mounted"
@@ -113,6 +126,6 @@ case "$action" in
     create) create "$@" ;;
     start) start ;;
     watch) watch ;;
-    destroy) destroy "$@" ;;
+    destroy) destroy ;;
 esac
 echo end

@@ -16,7 +16,7 @@ from provd.updates.replies import named_facts
 
 _SCRIPT = files(__package__).joinpath("installed.sh").read_text()
 
-EVENTS = (Event.BOOT_DISCOVER, Event.BOOT_SHIM, Event.BOOT_LOADER, Event.HOST_INSPECTED)
+EVENTS = (Event.BOOT_DISCOVER, Event.BOOT_SHIM, Event.BOOT_LOADER, Event.BOOT_IPXE, Event.HOST_INSPECTED)
 """Those of the operation that prove a part which an installation can do without."""
 
 
@@ -74,9 +74,12 @@ def faults(test: Selftest, found: Installed, data_digest: str) -> Iterator[str]:
 def proof_of(test: Selftest, seen: Collection[Event]) -> Proof:
     """For a test without faults. `seen` are those of `EVENTS` that its operation has logged."""
     model = test.model
+    has_loader = Event.BOOT_SHIM in seen or Event.BOOT_LOADER in seen
+    # With BIOS, the card has its own iPXE, which asks by DHCP for the script.
+    has_asked = Event.BOOT_DISCOVER in seen or (Event.BOOT_IPXE in seen and not has_loader)
     optional = {
-        "proxy DHCP beside your DHCP server": Event.BOOT_DISCOVER in seen,
-        "the boot loader from provd": Event.BOOT_SHIM in seen or Event.BOOT_LOADER in seen,
+        "proxy DHCP beside your DHCP server": has_asked,
+        "the boot loader from provd": has_loader,
         "the inspection of the disks by the live system": Event.HOST_INSPECTED in seen,
     }
     return Proof(

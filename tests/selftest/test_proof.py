@@ -46,6 +46,11 @@ def test_only_what_the_log_has_is_proven():
     assert [("inspection" in " ".join(lines)) for lines in (proof.proven, proof.unproven)] == [False, True]
 
 
+def test_a_card_with_its_own_ipxe_proves_dhcp_but_no_loader():
+    proven = " ".join(proof_of(TEST, [Event.BOOT_IPXE]).proven)
+    assert ("proxy DHCP" in proven, "boot loader" in proven) == (True, False)
+
+
 def test_the_names_fit_proxmox():
     assert 100 <= VM.vmid <= 999_999_999
     assert max(len(serial) for serial in (*VM.system_disks(5), VM.data_disk)) <= 20

@@ -18,7 +18,7 @@ COMPLETE = f"{MARKED}sata0: local:disk,serial={VM.data_disk}\n"
 def run(tmp_path):
     """Returns the error, and the verbs that qm got."""
 
-    def run(command, config=None, pvesm="", mounted=True, flock=None):
+    def run(command, config=None, pvesm="", mounted=True, **others):
         (tmp_path / "run").mkdir(exist_ok=True)
         node = tmp_path / "etc/pve/nodes/pve2"
         (node / "qemu-server").mkdir(parents=True)
@@ -27,7 +27,7 @@ def run(tmp_path):
         if config is not None:
             write_file(node / f"qemu-server/{VM.vmid}.conf", config)
         programs = {"qm": f'echo "$1" >>{tmp_path}/calls; echo status: stopped', "pvesm": pvesm}
-        for name, text in (programs | ({"flock": flock} if flock else {})).items():
+        for name, text in (programs | others).items():
             write_file(tmp_path / "bin" / name, f"#!/bin/sh\n{text}\n")
             (tmp_path / "bin" / name).chmod(0o755)
         write_file(tmp_path / "calls", "")
@@ -71,3 +71,21 @@ def test_a_destruction_waits_for_a_creation_that_still_runs(run, tmp_path):
     finally:
         os.close(lock)
     assert ("has not ended" in error, calls) == (True, [])
+
+
+def listing(tmp_path):
+    """A pvesm with two volumes that records which are freed."""
+    rows = "local:known raw images 1\\nlocal:forgotten raw images 1\\n"
+    return f'if [ "$1" = list ]; then printf "{rows}"; else echo "$2" >>{tmp_path}/calls; fi'
+
+
+def test_a_disk_that_a_failing_qm_has_forgotten_is_freed(run, tmp_path):
+    ended = run(create_command, f"{MARKED}sata1: local:known\n", listing(tmp_path), qm="echo full; exit 1")
+    assert ended == ("qm set: full", ["local:forgotten"])
+
+
+def test_an_id_that_has_disks_is_not_used(run, tmp_path):
+    assert run(create_command, None, listing(tmp_path)) == (
+        f"local already has disks with the ID {VM.vmid}",
+        [],
+    )
