@@ -14,12 +14,12 @@ fail() {
 
 # qm keeps working if provd hangs up. QEMU must not inherit the lock.
 run() {
-    said="$(qm "$@" 2>&1 9<&-)" || fail "qm $1: $(printf '%s\n' "$said" | grep -v ^transferred | tail -n 3)"
+    said="$(qm "$@" 2>&1 >/dev/null 9<&-)" || fail "qm $1: $(printf '%s\n' "$said" | tail -n 2)"
 }
 
 # Proxmox VE can print warnings about its configuration before each reply.
 read_state() {
-    run status "$id"
+    said="$(qm status "$id" 2>&1 9<&-)"
     state="$(printf '%s\n' "$said" | sed -n 's/^status: //p')"
     [ -n "$state" ] || fail "qm status: $said"
 }

@@ -80,7 +80,12 @@ def listing(tmp_path):
 
 
 def test_a_disk_that_a_failing_qm_has_forgotten_is_freed(run, tmp_path):
-    ended = run(create_command, f"{MARKED}sata1: local:known\n", listing(tmp_path), qm="echo full; exit 1")
+    ended = run(
+        create_command,
+        f"{MARKED}sata1: local:known\n",
+        listing(tmp_path),
+        qm="echo full >&2; echo progress; exit 1",
+    )
     assert ended == ("qm set: full", ["local:forgotten"])
 
 
