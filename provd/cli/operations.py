@@ -5,6 +5,7 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import EXIT_INTERRUPTED, Failed
 from provd.cli.follow import check_outcome, follow, log_after, print_lines
+from provd.cli.onboarding.selftest import print_result
 from provd.cli.output import (
     confirm,
     minute,
@@ -83,6 +84,8 @@ def show(client: Client, operation: str, output: str) -> None:
     )
     for step in client.get(f"/api/operations/{found['id']}/progress")["steps"]:
         click.echo(f"  {step['place']:<8} {step['title']}")
+    if found["kind"] == "selftest":
+        print_result(client.get(f"/api/selftests/{found['id']}"))
 
 
 @operation.command()

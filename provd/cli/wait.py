@@ -12,7 +12,7 @@ from rich.table import Table
 from rich.text import Text
 
 from provd.cli.client import Client, Json
-from provd.cli.errors import EXIT_INTERRUPTED, Unreachable
+from provd.cli.errors import EXIT_INTERRUPTED, Failed, Unreachable
 from provd.cli.follow import follow, print_lines, seconds_of
 from provd.domain.text.wording import duration
 
@@ -33,7 +33,9 @@ class Steps:
         self.operation = self._client.get(f"/api/operations/{operation_id}")
         progress = self._client.get(f"/api/operations/{operation_id}/progress")
         self.steps = progress["steps"]
-        self.notes = list(notes(self._client, self.operation))
+        self.notes = []
+        with suppress(Failed):  # A removal and a test installation end with their host.
+            self.notes = list(notes(self._client, self.operation))
         if self.operation["active"] and (percent := progress.get("installer_percent")) not in (None, 100):
             self.notes.append(f"Installer at {percent}%: {progress['installer_step']}")
 

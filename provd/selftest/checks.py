@@ -47,6 +47,8 @@ from provd.store.database import Db
 from provd.store.images import Image
 from provd.store.machines import hardware, selftests
 
+OTHER_IMAGE = "Name another one with `--image`, or change the default: `provd image default NAME`."
+
 
 @frozen(kw_only=True)
 class SelftestRequest:
@@ -141,7 +143,7 @@ class SelftestChecks:
     async def _nodes(self) -> Sequence[Node] | Check:
         admin = self.machines.admin
         if not admin.has_cluster:
-            advice = "Connect your cluster, or a single node: `provd cluster connect ADDRESS`."
+            advice = "Connect your cluster with `provd cluster connect ADDRESS`, or install its first node."
             return impossible("cluster", "The test needs a node for its virtual machine.", advice=advice)
         if admin.key is None:
             return impossible("cluster", f"{NO_KEY}.")
@@ -237,7 +239,7 @@ class SelftestChecks:
             advice = "Get one: `provd image download`."
             checks.append(impossible("image", f"There is no image of {plan.product.label}.", advice=advice))
         if self.installer_access.processor(image) is Processor.ARM64:
-            checks.append(impossible("image", "The test cannot run an image for arm64."))
+            checks.append(impossible("image", "The test cannot run an image for arm64.", advice=OTHER_IMAGE))
         if not config.network_confirmed:
             checks.append(unconfirmed_network("network boot"))
         elif not config.pxe.enabled:
@@ -248,11 +250,13 @@ class SelftestChecks:
 
 def _validate(request: SelftestRequest, config: Config) -> None:
     if not 0 <= request.keep_minutes <= LONGEST_KEEP_MINUTES:
-        raise Invalid(f"must be between 0 and {LONGEST_KEEP_MINUTES}", "keep_minutes")
-    if request.vlan is not None and (request.bridge is None or not 1 <= request.vlan <= 4094):
-        raise Invalid("must be between 1 and 4094, and needs a bridge", "vlan")
+        raise Invalid(f"a machine can be kept for 0 to {LONGEST_KEEP_MINUTES} minutes", "keep_minutes")
+    if request.vlan is not None and not 1 <= request.vlan <= 4094:
+        raise Invalid("the VLAN must be between 1 and 4094", "vlan")
+    if request.vlan is not None and request.bridge is None:
+        raise Invalid("name the bridge of this VLAN, too", "bridge")
     if request.image is not None and config.proxmox.installer_url:
-        raise Invalid("cannot be chosen, because proxmox.installer_url is set", "image")
+        raise Invalid("provd cannot choose an image, because proxmox.installer_url is set", "image")
 
 
 def _model_host(db: Db, name: str | None, nodes: Sequence[Node]) -> Host:
@@ -268,7 +272,7 @@ def _image(db: Db, name: str | None, plan: InstallPlan, config: Config) -> Image
     if name is None:
         return None if config.proxmox.installer_url else images.default(db, plan.product)
     if (image := images.named(db, name)).product != plan.product:
-        raise Invalid(f"is not an image of {plan.product.label}, which {plan.hostname} gets", "image")
+        raise Invalid(f"{name} is not an image of {plan.product.label}, which {plan.hostname} gets", "image")
     return image
 
 

@@ -100,8 +100,9 @@ def _storage(node: str, offer: Offer, needs: Needs) -> tuple[str, Check]:
     found = [one for one in offer.storages if needs.storage in (None, one.name)]
     known = ", ".join(f"{one.name}: {size(one.free)} free" for one in offer.storages)
     if not found:
+        advice = f"It has {listed([one.name for one in offer.storages])}." if known else OTHER_NODE
         which = "storage" if needs.storage is None else f"storage {needs.storage}"
-        return "", impossible("storage", f"{node} has no active {which} for disk images.", known, OTHER_NODE)
+        return "", impossible("storage", f"{node} has no active {which} for disk images.", known, advice)
     # A local storage is preferred, because filling it would harm fewer guests.
     best = min(found, key=lambda one: (one.free < wanted, one.free >= wanted and one.shared, -one.free))
     message = f"The disks need up to {size(needs.disks)}. {best.name} has {size(best.free)} free."

@@ -196,6 +196,8 @@ def host_view(
     paused = operation is not None and bool(operation.paused)
     milestone = None if paused else MILESTONES.get(host.state)
     expected = milestone.expected if milestone else None
+    if host.is_test and host.state is State.FIRST_BOOT:
+        expected = "provd to check the new system, and to destroy the machine"
     if attention == "machine" and host.state is State.FIRST_BOOT:
         expected, due = "an operator to confirm the machine", None
     return {

@@ -3,7 +3,7 @@
 import { Problem, post } from "../common/api.js";
 import { wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
-import { byId, setText } from "../common/view.js";
+import { byId, prose, setText } from "../common/view.js";
 
 const main = byId("main");
 const path = `/api/hosts/${main.dataset.host}`;
@@ -57,8 +57,11 @@ function showGesture() {
 const subject = ({ inspection, address, filesystem, raid, disks }) => JSON.stringify([inspection, address, filesystem, raid, disks]);
 
 function showWarnings(checks) {
-  byId("add-warnings").replaceChildren(...checks.map(({ message, advice }) =>
-    element("p", { className: "note", textContent: `${message} ${advice}` })));
+  byId("add-warnings").replaceChildren(...checks.map(({ message, advice }) => {
+    const note = element("p", { className: "note" });
+    note.append(...prose(`${message} ${advice}`));
+    return note;
+  }));
   byId("add-subnet").hidden = !checks.some(({ name }) => name === "subnet");
 }
 

@@ -72,12 +72,20 @@ def _finish(client: Client, operation: Json, waits: bool, output: str) -> None:
         print_json({**operation, "selftest": result})
     elif not waits:
         click.echo(f"Started the test. To follow it: provd operation log -f {number}", err=True)
-    elif result["proven"]:
-        for title, lines in (("Proven", result["proven"]), ("Not proven", result["unproven"])):
-            click.echo("\n  - ".join([f"\n{title}:", *lines]))
+    else:
+        print_result(result)
     if waits:
         check_outcome(operation)
-        click.echo(f"\nThe test has passed. {result['machine']}", err=True)
+        click.echo("The test has passed.", err=True)
+
+
+def print_result(result: Json) -> None:
+    click.echo(f"\nImage {result['image']}, as on {result['like']}: {result['firmware']}, {result['layout']}")
+    for title, lines in (("Proven", result["proven"]), ("Not proven", result["unproven"])):
+        if lines:
+            click.echo("\n  - ".join([f"{title}:", *lines]))
+    if result["proven"] or not result["outcome"]:  # A failure has it in its reason.
+        click.echo(result["machine"])
 
 
 def _destroy(client: Client, output: str) -> None:

@@ -28,6 +28,7 @@ from provd.operations.onboarding.server_type import choose_server_type
 from provd.operations.rebuild import RebuildRequest, RebuildStarter
 from provd.operations.registration import HostDefinition, HostRegistry
 from provd.operations.runner import Operations
+from provd.preflight.checks.layout import CHOOSE
 from provd.preflight.checks.membership import other_member
 from provd.preflight.preflight import run_checks
 from provd.store import hosts, operations
@@ -121,7 +122,11 @@ class MachineAdder:
         inspection = self.fleet.store.read(lambda db: _shown(db, host, request.inspection))
         _check_disks(inspection, request.disks)
         facts = await self.rebuilds.preflight.collect(host_id, options=self._options(host, request))
-        checks = [one for one in run_checks(facts).checks if one.name not in ANSWERED]
+        checks = [
+            evolve(one, advice=one.advice.replace(CHOOSE, "Choose another file system, or other disks."))
+            for one in run_checks(facts).checks
+            if one.name not in ANSWERED
+        ]
         found = [*checks, subnet(request.address, inspection.lease)]
         system = planned_system(self.config, facts.server_type, facts.host)
         return system, [one for one in found if one is not None and one.result is not Result.OK]

@@ -19,6 +19,8 @@ from provd.web.report.document import Missing, fields
 
 MOST_LINES = 5000
 """Of the operation's log. A rebuild has about a hundred."""
+LOOK_BACK = 100
+"""Operations in which a name is searched."""
 LONGEST_NUMBER = 18
 """Digits that SQLite accepts."""
 
@@ -32,6 +34,10 @@ def choose(db: Db, wanted: str | None) -> tuple[Operation | None, str]:
         return newest, "the newest one; none has failed" if newest else "provd has no operations yet"
     if wanted.isascii() and wanted.isdigit() and len(wanted) <= LONGEST_NUMBER:
         return operations.get(db, OperationId(int(wanted))), "as requested"
+    # The host of a test installation is gone afterwards.
+    named = (one for one in operations.latest(db, LOOK_BACK) if one.hostname == wanted.lower())
+    if (newest := next(named, None)) is not None:
+        return newest, "the newest one of this host"
     host = hosts.named(db, wanted.lower())
     newest = next(iter(operations.latest(db, 1, host_id=host.id)), None)
     return newest, "the newest one of this host" if newest else f"{host.hostname} has no operations"

@@ -38,6 +38,7 @@ async def test_the_command_proves_a_mirror_and_leaves_nothing(bench):
     ended = await bench.command("selftest", "pve3", "--yes")
 
     assert ended.status == 0, ended.err
+    assert ended.out in (await bench.command("operation", "show", "1")).out
     proven, _, unproven = ended.out.partition("Not proven:")
     assert "zfs raid1 on 2 disks" in proven
     assert "inspection" in proven
@@ -123,7 +124,7 @@ async def test_a_broken_installer_fails_with_step_and_cause(bench):
     assert over["advice"][0].startswith("Usual causes")
     assert "rebuild" not in over["detail"].lower()
     assert (await bench.image())["proven_by"] is None
-    report = (await bench.command("report", "--output", "-")).out
+    report = (await bench.command("report", over["hostname"], "--output", "-")).out
     assert ("Missing" in report, over["selftest"]["mac"] in report) == (False, True)
 
 
