@@ -29,7 +29,9 @@ from provd.config.provisioning import ProxmoxSection
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.errors import ClusterFailed, Invalid, NotFound
+from provd.domain.lifecycle import ANSWERED
 from provd.domain.text.secrets import Secret
+from provd.store import hosts
 from provd.store.cluster import departures, known_guests, member_machines, members
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, Store, now
@@ -383,7 +385,8 @@ class ClusterConnection:
             if candidate.configured and key in confirmed and self._access.created is not None:
                 continue  # `_remember` has stored it
             joined = self._joined.get(candidate.address)
-            if key not in confirmed and joined is not None and now() - joined < RELOADS_FOR:
+            is_new = joined is not None and now() - joined < RELOADS_FOR
+            if key not in confirmed and (is_new or candidate.address in self._store.read(_being_installed)):
                 continue
             if now() - self._warned.get(key, datetime.min.replace(tzinfo=now().tzinfo)) < WARN_AGAIN:
                 continue
@@ -431,3 +434,10 @@ def _nobody(failures: Sequence[ClusterFailed], avoid: Collection[str]) -> Cluste
         )
     kind = LoginRefused if all(isinstance(exc, LoginRefused) for exc in failures) else ClusterFailed
     return kind("; ".join(dict.fromkeys(str(exc) for exc in failures)))
+
+
+def _being_installed(db: Db) -> set[str]:
+    """The addresses of hosts whose new system has a certificate of its own until it has joined."""
+    installed = [one for one in hosts.everyone(db) if one.state in ANSWERED]
+    static = (one.options.address.cidr.ip for one in installed if one.options.address is not None)
+    return {str(address) for address in (*static, *(one.ip for one in installed)) if address is not None}

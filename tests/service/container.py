@@ -16,7 +16,7 @@ from contextlib import ExitStack, contextmanager, suppress
 from hashlib import sha256
 from itertools import count
 from pathlib import Path
-from select import select
+from select import POLLIN, poll
 from tempfile import TemporaryDirectory
 
 import pytest
@@ -260,8 +260,10 @@ def next_message(messages: socket.socket, sender: subprocess.Popen[bytes]) -> st
     """The next notification, sd_notify(3). Fails if the sender ends."""
     end = os.pidfd_open(sender.pid)
     try:
-        readable, _, _ = select([messages, end], [], [], TIMEOUT)
-        assert messages in readable, "the machine did not start"
+        waiting = poll()  # select(2) takes only the first 1024 descriptors, and a worker can have more.
+        for descriptor in (messages, end):
+            waiting.register(descriptor, POLLIN)
+        assert messages.fileno() in dict(waiting.poll(TIMEOUT * 1000)), "the machine did not start"
         return messages.recv(4096).decode()
     finally:
         os.close(end)

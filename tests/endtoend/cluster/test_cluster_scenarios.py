@@ -123,7 +123,11 @@ async def test_the_configured_member_is_rebuilt(tmp_path: Path) -> None:
         version = world.cluster.read().config_version
         with world.cluster.edit() as state:
             state.timings.mixed_certificates = 1000.0
-        await done(world, await world.rebuild(host))
+        operation = await world.rebuild(host)
+        # The cluster is also checked while the new system has a certificate that no member knows.
+        await world.until(host, "first_boot", "joining", "ready")
+        await world.call("POST", "/api/cluster")
+        await done(world, operation)
         exactly(world, WHOLE, version=version + 2)
         assert never_below_quorum(world)
         warnings = "SELECT message FROM activity WHERE event = 'cluster.certificate_changed'"
