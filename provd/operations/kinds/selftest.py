@@ -27,8 +27,8 @@ CAUSES: Mapping[str, str] = {
     boot.BOOT.name: "the bridge or VLAN is not provd's network; no DHCP server answers there, or it gives "
     "addresses only to known machines; the switch port allows only one MAC address; or a firewall blocks UDP "
     "67, 69 or 4011 to provd. With Secure Boot, provd also needs shim. See `provd doctor`",
-    boot.START_INSTALLER.name: "a damaged image (`provd image verify`), an ISO that provd cannot start, or a "
-    "firewall between the machine and provd",
+    boot.START_INSTALLER.name: "a damaged image (`provd image verify`), an ISO that provd cannot start, no "
+    "address from the DHCP server, or a firewall between the machine and provd",
     boot.INSTALL.name: "a damaged ISO, an option that this installer does not accept, or a full storage. The "
     "installer's log is on the page of the operation",
     boot.START_SYSTEM.name: "the new system does not boot with this firmware mode, or it cannot reach provd",
