@@ -230,6 +230,17 @@ class ClusterAdmin:
         async with self._connect(member, self.key) as session:
             yield session
 
+    async def ask(self, name: str, command: str, stdin: bytes = b"", *, seconds: float) -> Completed:
+        """Run a command once on the member with that name. Raises `ClusterFailed`, and `HostKeyMismatch`."""
+        try:
+            with trio.fail_after(seconds):
+                async with self.open_node(name) as session:
+                    return await session.run(command, stdin)
+        except HostKeyMismatch:
+            raise
+        except (SshFailed, trio.TooSlowError) as exc:
+            raise ClusterFailed(str(exc) or f"{name} does not answer over SSH") from exc
+
     async def migrations(self, node: str, guests: Sequence[Guest]) -> Migrations:
         """How these guests of one node can move. Raises `ClusterFailed` and `SshFailed`."""
         return await read_migrations(self.open_node, node, guests)

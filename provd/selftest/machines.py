@@ -11,7 +11,7 @@ from attrs import evolve, field, frozen
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.errors import CannotInstall, ClusterFailed, Conflict, SshFailed
+from provd.domain.errors import CannotInstall, ClusterFailed, Conflict, HostKeyMismatch
 from provd.domain.hosts import OperationId
 from provd.domain.installation.selftest import Selftest, SelftestRecord
 from provd.selftest.machine import destroy_command, watch_command
@@ -50,13 +50,10 @@ class SelftestMachines:
         self, node: str, command: str, seconds: float = CREATE_SECONDS
     ) -> Mapping[str, Sequence[str]]:
         """Raises `ClusterFailed`."""
-        with trio.move_on_after(seconds):
-            try:
-                async with self.admin.open_node(node) as session:
-                    return named_facts(await session.run(command))
-            except SshFailed as exc:
-                raise ClusterFailed(str(exc)) from exc
-        raise ClusterFailed(f"{node} did not answer within {seconds:.0f} s")
+        try:
+            return named_facts(await self.admin.ask(node, command, seconds=seconds))
+        except HostKeyMismatch as exc:
+            raise ClusterFailed(str(exc)) from exc
 
     async def watch(self, record: SelftestRecord) -> NoReturn:
         """Raises `CannotInstall` when the machine has ended. If its node is silent, a deadline applies."""

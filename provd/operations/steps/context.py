@@ -3,7 +3,6 @@
 from collections.abc import Awaitable, Callable
 from functools import partial
 
-import trio
 from attrs import evolve, field, frozen
 
 from provd.absence.gate import Gate
@@ -21,7 +20,7 @@ from provd.cluster.ssh.kept_login import KeptLogin
 from provd.cluster.ssh.temporary_key import TemporaryKeys
 from provd.config.provisioning import Config
 from provd.domain.cluster.revival import Revival
-from provd.domain.errors import ClusterFailed, HostKeyMismatch, SshFailed
+from provd.domain.errors import HostKeyMismatch, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, Outcome
@@ -167,14 +166,7 @@ class Context(OperationContext):
 
     async def ask(self, command: str, stdin: bytes = b"", /, *, seconds: float = ASK_SECONDS) -> Completed:
         """Run a command once on a member. Raises `ClusterFailed`, and `HostKeyMismatch`."""
-        try:
-            with trio.fail_after(seconds):
-                async with self.services.admin.open_node(self.node) as session:
-                    return await session.run(command, stdin)
-        except HostKeyMismatch:
-            raise
-        except (SshFailed, trio.TooSlowError) as exc:
-            raise ClusterFailed(str(exc) or f"{self.node} does not answer over SSH") from exc
+        return await self.services.admin.ask(self.node, command, stdin, seconds=seconds)
 
     async def run(self, command: str, stdin: bytes = b"") -> Completed:
         """Run a command on the host, and again if the connection is lost. The caller sets the deadline.

@@ -109,7 +109,9 @@ async def _verify(context: Context) -> str:
         raise CannotInstall(f"provd could not read from the new system: {', '.join(unread)}.")
 
     def passed(change: Change) -> None:
-        seen = [one for one in proof.EVENTS if activity.has_in(change.db, context.operation.id, [one])]
+        seen = {
+            Event(row.event) for row in activity.milestones(change.db, context.operation.id, proof.EVENTS)
+        }
         shown = proof.proof_of(test, seen)
         selftests.set_proof(change.db, context.operation.id, shown)
         images.set_tested(change.db, context.operation.id, is_wrong=False)

@@ -62,9 +62,9 @@ def set_proof(db: Db, operation_id: OperationId, proof: Proof) -> None:
     db.execute("UPDATE selftests SET proof = ? WHERE operation_id = ?", (to_json(proof), operation_id))
 
 
-def keep(db: Db, operation_id: OperationId, until: datetime | None) -> None:
+def keep(db: Db, operation_id: OperationId, until: datetime) -> None:
     query = "UPDATE selftests SET keep_until = ? WHERE operation_id = ?"
-    db.execute(query, (timestamp(until) if until is not None else None, operation_id))
+    db.execute(query, (timestamp(until), operation_id))
 
 
 def set_fate(db: Db, operation_id: OperationId, *, is_gone: bool, note: str) -> None:
