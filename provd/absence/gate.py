@@ -53,7 +53,7 @@ PURPOSES = {
 def absence_of(context: OperationContext) -> Absence:
     """As it was decided when the operation started."""
     departure, wanted, read = context.departure, context.safeguards, context.fleet.store.read
-    assert departure is not None, "only a member goes away"
+    assert departure is not None, "only a node goes away"
     purpose = PURPOSES[context.operation.kind]
     selection = read(lambda db: disk_selections.find(db, context.operation.id))
     absence = Absence(

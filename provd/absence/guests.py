@@ -14,7 +14,7 @@ from provd.domain.cluster.placement import Placement, Way
 from provd.domain.operations import Guests
 from provd.domain.text.wording import counted, listed
 
-MOVE_FIRST = "Select “Move its guests to other members first” (`--drain`)."
+MOVE_FIRST = "Select “Move its guests to other nodes first” (`--drain`)."
 ALLOW_RESTART = (
     "Select “Guests that cannot migrate live may restart” (`--restart-guests`): provd shuts them down "
     "cleanly, moves them and starts them. Or move them yourself first."
@@ -23,7 +23,7 @@ SHUT_DOWN = (
     "To turn them off meanwhile, select “Guests that cannot move may be shut down” (`--shut-down-guests`). "
     "provd starts them again."
 )
-NO_TARGET = "Start another member, or end its HA maintenance."
+NO_TARGET = "Start another node, or end its HA maintenance."
 
 
 def guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
@@ -93,7 +93,7 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
     name, names = facts.name, listed([one.described for one in left])
     evidence = listed([one.described for one in left], 20)
     if facts.moves_guests(absence) and not facts.targets:
-        check = blocked("guests", f"No other member can take the guests of {name}.", evidence, NO_TARGET)
+        check = blocked("guests", f"No other node can take the guests of {name}.", evidence, NO_TARGET)
     elif facts.moves_guests(absence):
         advice = f"Make sure that provd can log in to {name} over SSH, then check again."
         message = f"provd could not ask {name} whether its guests can move."
@@ -117,10 +117,10 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
             advice += " Or remove it without erasing its disks."
         check = blocked("guests", f"{name} is offline and has guests: {names}.", evidence, advice)
     elif facts.rest is not None and not facts.rest.nodes:
-        check = blocked("guests", f"{name} is the only member, so its guests cannot move: {names}.", evidence)
+        check = blocked("guests", f"{name} is the only node, so its guests cannot move: {names}.", evidence)
     else:
         state = "is in maintenance, but has" if facts.in_maintenance else "has"
-        check = blocked("guests", f"{name} {state} guests: {names}.", evidence, "Move them to other members.")
+        check = blocked("guests", f"{name} {state} guests: {names}.", evidence, "Move them to other nodes.")
     return evolve(check, guests=tuple(left))
 
 
@@ -133,10 +133,10 @@ def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | No
     if stuck or unallowed:
         messages, advice = [], []
         if stuck:
-            messages.append(f"These guests cannot move to another member: {_reasons(stuck)}.")
+            messages.append(f"These guests cannot move to another node: {_reasons(stuck)}.")
             advice.append("Change that, or move them yourself. Then check again.")
         if unallowed:
-            messages.append(f"These guests must restart to move to another member: {_reasons(unallowed)}.")
+            messages.append(f"These guests must restart to move to another node: {_reasons(unallowed)}.")
             advice.append("Shut them down first." if absence.purpose is Purpose.REMOVAL else ALLOW_RESTART)
         check = blocked("guests", " ".join(messages), evidence, " ".join(advice))
         return evolve(check, guests=tuple(one.guest for one in (*stuck, *unallowed)))
@@ -144,7 +144,7 @@ def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | No
     if not moving:
         return None
     back = "" if absence.purpose is Purpose.REMOVAL else ", and back afterwards"
-    message = f"provd first migrates {counted(moving, 'guest')} to other members{back}."
+    message = f"provd first migrates {counted(moving, 'guest')} to other nodes{back}."
     if restarting:
         message += f" These restart each time: {_reasons(restarting)}."
     if plan.busy:
@@ -195,13 +195,13 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
         everywhere = counted(survey.ha_services, "HA service")
         return ok("ha", f"{name} has no HA services.", f"{everywhere} in the cluster")
     if absence.is_due:
-        return waiting("ha", f"{name} still has {count}: {evidence}.", advice="Move them to other members.")
+        return waiting("ha", f"{name} still has {count}: {evidence}.", advice="Move them to other nodes.")
     if facts.fencing is Fencing.DISARMED:
         message = f"{name} runs {count}, but HA is disarmed, so it moves nothing."
         return impossible("ha", message, evidence, "Run `ha-manager crm-command arm-ha`.")
     if absence.guests is Guests.STAY:
-        message = f"{name} runs {count}. HA would treat them as failed and restart them on other members."
-        advice = MOVE_FIRST if absence.purpose is Purpose.REBUILD else "Move them to other members."
+        message = f"{name} runs {count}. HA would treat them as failed and restart them on other nodes."
+        advice = MOVE_FIRST if absence.purpose is Purpose.REBUILD else "Move them to other nodes."
         return blocked("ha", message, evidence, advice)
     if not facts.is_online:
         return blocked("ha", f"{name} has {count} and is offline, so HA cannot move anything.", evidence)
@@ -211,10 +211,10 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
             f"{name} runs {count}, and provd needs an SSH key to put it into HA maintenance.",
             evidence,
             f"Set credentials.cluster_ssh_key_file, or run `ha-manager crm-command node-maintenance enable "
-            f"{name}` on a member and check again after they have moved.",
+            f"{name}` on a node and check again after they have moved.",
         )
     if not facts.targets:
-        message = "no other member can take over: all are offline, in maintenance or being rebuilt"
+        message = "no other node can take over: all are offline, in maintenance or being rebuilt"
         return blocked("ha", f"{name} runs {count}, but {message}.", evidence, NO_TARGET)
     for rule in survey.ha_rules or ():
         bound = sorted({one.sid for one in moving} & set(rule.binds))
@@ -225,5 +225,5 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
                 evidence,
                 f"Allow another node in the rule {rule.id}, or stop the service first.",
             )
-    message = f"provd first puts {name} into HA maintenance, which moves {count} to other members. {stay}"
+    message = f"provd first puts {name} into HA maintenance, which moves {count} to other nodes. {stay}"
     return _as_asked(absence)("ha", message.rstrip(), evidence)

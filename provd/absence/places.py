@@ -204,7 +204,7 @@ class Places:
 
     def _of_server(self, server: str, export: str, seen_from: str) -> Place:
         name, member = server.strip("[]").lower(), self.facts.member
-        assert member is not None, "only a member has places"
+        assert member is not None, "only a node has places"
         views = [one for one in self.facts.views.values() if isinstance(one, NodeView)]
         addresses = {_literal(name), *(one for view in views for one in view.hosts.get(server, ()))} - {""}
         if name in _LOOPBACK and not self.facts.is_this_host(seen_from):

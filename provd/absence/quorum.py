@@ -11,7 +11,7 @@ from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.quorum import Quorum, quorum_without
 from provd.domain.text.wording import listed
 
-WAIT_UNTIL_QUORATE = "Bring members back until `pvecm status` says Quorate: Yes."
+WAIT_UNTIL_QUORATE = "Bring nodes back until `pvecm status` says Quorate: Yes."
 NO_QUORUM = "fencing"
 """The name of the check that a restart only has if it costs the quorum."""
 MORE_VOTES = "Add a vote: another node or a QDevice."
@@ -25,7 +25,7 @@ def maintenance(absence: Absence, facts: AbsenceFacts) -> Check | None:
 def unread_maintenance(facts: AbsenceFacts) -> Check | None:
     if (survey := facts.member_survey) is None or survey.ha_maintenance is not None:
         return None
-    message = "provd could not read which members are in HA maintenance."
+    message = "provd could not read which nodes are in HA maintenance."
     return facts.unreadable("maintenance", message, "ha_maintenance")
 
 
@@ -67,7 +67,7 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
             back = listed(sorted(facts.away.returning))
             return waiting("quorum", f"{name} will go once provd has brought {back} back.", votes)
         case Quorum.LAST_MEMBER if absence.purpose is Purpose.RESTART:
-            return ok("quorum", f"{name} is the only member.", votes)
+            return ok("quorum", f"{name} is the only node.", votes)
         case Quorum.VOTE_EXPECTED if _goes_without_quorum(absence, facts):
             if facts.others_away:
                 return waiting("quorum", f"{name} {after_others(facts, 'go')}", votes)
@@ -84,7 +84,7 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
         case Quorum.LAST_MEMBER if absence.purpose is Purpose.REBUILD:
             return impossible(
                 "quorum",
-                f"{name} is the only member of its cluster: a rebuild would destroy the cluster.",
+                f"{name} is the only node of its cluster: a rebuild would destroy the cluster.",
                 votes,
                 "Let another node join first, or set the host's option `cluster` to `none`.",
             )
@@ -108,18 +108,18 @@ def without_quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
         return None
     match facts.fencing:
         case Fencing.UNUSED | Fencing.DISARMED:
-            return ok(NO_QUORUM, "HA resets no member while the cluster has no quorum.")
+            return ok(NO_QUORUM, "HA resets no node while the cluster has no quorum.")
         case Fencing.ARMED if absence.is_due:
             return waiting(NO_QUORUM, "HA is still armed.", advice="Look at `ha-manager status`.")
         case Fencing.ARMED:
-            return ok(NO_QUORUM, "provd disarms HA meanwhile, so that it resets no member.")
+            return ok(NO_QUORUM, "provd disarms HA meanwhile, so that it resets no node.")
         case Fencing.ALWAYS_ARMED:
             return impossible(
                 NO_QUORUM,
-                f"HA would reset the other members while {facts.name} restarts, because they have no "
+                f"HA would reset the other nodes while {facts.name} restarts, because they have no "
                 "quorum. It can only be disarmed from Proxmox VE 9.2 on.",
                 advice=f"{MORE_VOTES} Or set all HA services to `ignored`, and wait until "
-                "`ha-manager status` shows the master and all members as idle.",
+                "`ha-manager status` shows the master and all nodes as idle.",
             )
     return unknown(NO_QUORUM, "provd could not read whether HA is armed.", str(facts.fencing), "Check again.")
 
@@ -138,7 +138,7 @@ def _loss(found: Quorum, absence: Absence, facts: AbsenceFacts, rest: Cluster) -
     if found is Quorum.QDEVICE_OFFLINE:
         return "the QDevice is offline", "Bring the QDevice back, or remove it: `pvecm qdevice remove`."
     if found is Quorum.LAST_MEMBER:
-        return "it is the only member", "Let another node join first."
+        return "it is the only node", "Let another node join first."
     if not absence.leaves:
         return "the others have too few votes", MORE_VOTES
     if absence.keep_entry:

@@ -84,8 +84,8 @@ class AbsenceReader:
     async def _views(self, places: Places) -> Mapping[str, NodeView | str]:
         """The node itself is also asked for the paths of other nodes' guests, which may have left files."""
         facts, survey = places.facts, places.facts.member_survey
-        assert survey is not None, "it is a member"
-        assert survey.cluster is not None, "it is a member"
+        assert survey is not None, "it is in the cluster"
+        assert survey.cluster is not None, "it is in the cluster"
         found: dict[str, NodeView | str] = {}
 
         async def look(node: str, asked: Sequence[str]) -> NodeView:

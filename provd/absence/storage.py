@@ -75,7 +75,7 @@ def storage(absence: Absence, facts: AbsenceFacts) -> Check | None:
     evidence = f"{len(survey.storages)} storages in the cluster"
     if notes:
         return warning(NAME, " ".join(dict.fromkeys(notes)), evidence)
-    return ok(NAME, f"No guest on another member depends on the storage of {facts.name}.", evidence)
+    return ok(NAME, f"No guest on another node depends on the storage of {facts.name}.", evidence)
 
 
 def shares(absence: Absence, facts: AbsenceFacts) -> Check | None:

@@ -76,9 +76,9 @@ def renew(
     yes: bool,
     output: str,
 ) -> None:
-    """Rebuild HOSTS one at a time. Default: all members. Erases their disks.
+    """Rebuild HOSTS one at a time. Default: all nodes. Erases their disks.
 
-    Before each rebuild, the guests of the host move to other members, and back afterwards.
+    Before each rebuild, the guests of the host move to other nodes, and back afterwards.
     """
     request = {
         "hosts": [client.host(one)["id"] for one in hosts] or None,
@@ -104,7 +104,7 @@ def renewal(client: Client, action: str, host: str | None, output: str) -> None:
     """Show or change the update, restart or renewal of the cluster.
 
     \b
-    pause   start with no further member
+    pause   start with no further node
     resume  continue, and repeat what failed; a renewal erases the remaining hosts
     end     leave out all hosts that wait
     """
@@ -130,7 +130,7 @@ def print_renewal(found: Json, output: str) -> None:
     for title, text in (
         ("Paused", renewal["paused"]),
         ("Waiting", renewal.get("waiting")),
-        ("Members start between", not renewal["ended_at"] and renewal["window"]),
+        ("Nodes start between", not renewal["ended_at"] and renewal["window"]),
         ("Ended", renewal["ended_at"] and minute(renewal["ended_at"])),
         ("Expected end", renewal["expected_end"] and minute(renewal["expected_end"])),
     ):
@@ -157,7 +157,7 @@ def confirm_hosts(client: Client, path: str, request: Json, question: str, yes: 
 @output_option
 @click.pass_obj
 def check(client: Client, output: str) -> None:
-    """Check whether members can be rebuilt safely.
+    """Check whether nodes can be rebuilt safely.
 
     The exit code is 3 if a check found a problem.
     """
@@ -188,7 +188,7 @@ def check(client: Client, output: str) -> None:
             )
         elif found["remembered"]:
             names = ", ".join(f"{one['name']} ({one['address']})" for one in found["remembered"])
-            click.echo(f"Last known members: {names}\n")
+            click.echo(f"Last known nodes: {names}\n")
         print_checks(found["checks"])
     if not found["healthy"]:
         raise click.exceptions.Exit(Blocked.exit_code)
@@ -198,6 +198,6 @@ def check(client: Client, output: str) -> None:
 @click.argument("member")
 @click.pass_obj
 def forget(client: Client, member: str) -> None:
-    """Forget a member and its SSH host key, after you reinstalled it yourself."""
+    """Forget a node and its SSH host key, after you reinstalled it yourself."""
     client.request("DELETE", f"/api/cluster/members/{member}")
     click.echo(f"Forgot {member}. provd pins its SSH host key again at the next connection", err=True)

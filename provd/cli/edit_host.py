@@ -9,7 +9,7 @@ from provd.cli.output import host_argument, output_option, print_json
 
 @click.command()
 @host_argument
-@click.option("--name", metavar="NAME", help="Not possible for a cluster member.")
+@click.option("--name", metavar="NAME", help="Not possible for a cluster node.")
 @click.option("--mac", metavar="MAC", help="Of the network card it boots from.")
 @click.option("--type", "server_type", metavar="TYPE", help="Its server type.")
 @click.option("--serial", metavar="NUMBER", help="Serial number on the machine's label, which identifies it.")

@@ -205,7 +205,7 @@ def add(
 @yes_option
 @click.pass_obj
 def adopt(client: Client, host: str, yes: bool) -> None:
-    """Store the settings of a running member as its profile, where you can change them.
+    """Store the settings of a running node as its profile, where you can change them.
 
     Shows its network, DNS and time servers, kernel arguments and repositories, and asks for confirmation.
     """
@@ -229,9 +229,9 @@ def adopt(client: Client, host: str, yes: bool) -> None:
 
 @host.command()
 @host_argument
-@click.option("--drain/--no-drain", default=None, help="Move a member's guests to other members first.")
+@click.option("--drain/--no-drain", default=None, help="Move a node's guests to other nodes first.")
 @click.option("--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart.")
-@click.option("--keep-entry", is_flag=True, help="Keep the member's entry and votes in the cluster.")
+@click.option("--keep-entry", is_flag=True, help="Keep the node's entry and votes in the cluster.")
 @click.option(
     "--disk",
     "disks",
@@ -325,7 +325,7 @@ def lacks_password(report: Json) -> bool:
 @output_option
 @click.pass_obj
 def apply_profile(client: Client, host: str, waits: bool, output: str) -> None:
-    """Apply the profile of a running cluster member again.
+    """Apply the profile of a running cluster node again.
 
     Changes only what differs, and does not restart the host.
     """
@@ -382,7 +382,7 @@ def unprotect(client: Client, host: str) -> None:
 
 @click.command()
 @host_argument
-@click.option("--drain/--no-drain", default=None, help="Check as if its guests moved to other members first.")
+@click.option("--drain/--no-drain", default=None, help="Check as if its guests moved to other nodes first.")
 @restore_option
 @password_option
 @output_option

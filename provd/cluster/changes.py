@@ -289,7 +289,7 @@ class ClusterAdmin:
                 failures.append(str(exc))
             except trio.TooSlowError:
                 failures.append(f"SSH to {member.name} at {member.address}: no response")
-        raise ClusterFailed("; ".join(failures) or "no other member of the cluster is known")
+        raise ClusterFailed("; ".join(failures) or "no other node of the cluster is known")
 
     @asynccontextmanager
     async def _connect(self, member: RememberedMember, key: KeyPair) -> AsyncIterator[Session]:

@@ -176,7 +176,7 @@ class ClusterConnection:
                 pass
             else:
                 if is_other:
-                    accepted.cancel(reason="one member is enough")
+                    accepted.cancel(reason="one node is enough")
 
         with trio.move_on_after(PASSWORD_SECONDS), trio.CancelScope() as accepted:
             async with trio.open_nursery() as nursery:
@@ -252,7 +252,7 @@ class ClusterConnection:
             if not answered:
                 failures.append(
                     ClusterFailed(
-                        f"the cluster member {candidate} did not respond within {PATIENCE_SECONDS} s"
+                        f"the node {candidate} did not respond within {PATIENCE_SECONDS} s"
                     )
                 )
                 continue
@@ -275,7 +275,7 @@ class ClusterConnection:
         if self._access.created is None:
             return _outdated(str(candidate), exc)
         return ClusterFailed(
-            f"{exc}. If no other member confirms it, disconnect and connect the cluster again"
+            f"{exc}. If no other node confirms it, disconnect and connect the cluster again"
         )
 
     async def _ask(self, candidate: Candidate, login: Secret | ApiToken) -> tuple[Member, ClusterStatus]:
@@ -304,7 +304,7 @@ class ClusterConnection:
             if had_machine:
                 return
             names = ", ".join(one.name for one in known) or "none"
-            raise NotFound(f"provd knows no member {name}; known members: {names}")
+            raise NotFound(f"provd knows no node {name}; known nodes: {names}")
 
         def write(db: Db) -> None:
             if is_configured(self.section, one):
@@ -429,7 +429,7 @@ def _outdated(member: str, exc: CertificateChanged) -> ClusterFailed:
 def _nobody(failures: Sequence[ClusterFailed], avoid: Collection[str]) -> ClusterFailed:
     if not failures:
         return ClusterFailed(
-            f"provd knows no other cluster member than {', '.join(sorted(avoid))}: run `provd cluster "
+            f"provd knows no other cluster node than {', '.join(sorted(avoid))}: run `provd cluster "
             "check` while it is online, so that provd learns the others"
         )
     kind = LoginRefused if all(isinstance(exc, LoginRefused) for exc in failures) else ClusterFailed

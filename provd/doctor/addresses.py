@@ -133,7 +133,7 @@ async def check_member(section: ProxmoxSection, now: datetime) -> Sequence[Check
         async with open_client(fingerprint=section.join_fingerprint) as client:
             answer = await client.get(f"https://{host}:{section.api_port}/")
     except HTTPError as exc:
-        sentence = f"The cluster member {node} is unreachable: {describe_failure(exc)}."
+        sentence = f"The node {node} is unreachable: {describe_failure(exc)}."
         if find_mismatch(exc):
             return [
                 blocked(
@@ -144,7 +144,7 @@ async def check_member(section: ProxmoxSection, now: datetime) -> Sequence[Check
                 )
             ]
         return [blocked("cluster", sentence, advice="Correct proxmox.existing_node, or start that node.")]
-    checks = [ok("cluster", f"The member {node} responds with the expected certificate.")]
+    checks = [ok("cluster", f"The node {node} responds with the expected certificate.")]
     if (theirs := parse_date(answer.headers.get("Date", ""))) is None:
         return checks
     return [*checks, judge_clock((now - theirs).total_seconds(), str(node))]

@@ -48,7 +48,7 @@ class SealedValues:
             NAME,
             f"provd cannot read {' and '.join(names)}: they were encrypted with another sealing key.",
             advice=f"{RESTORE_KEY}, and restart provd. If the key is lost, enter passwords and URLs again; "
-            "the next rebuild of a member saves its settings again.",
+            "the next rebuild of a node saves its settings again.",
         )
 
     def check_damage(self, db: Db) -> Check | None:

@@ -106,7 +106,7 @@ def check_credentials(section: CredentialsSection, credentials_dir: Path | None)
         (
             partial(read_key, section),
             "cluster-ssh-key",
-            "steps that need a shell on a member are up to you",
+            "steps that need a shell on a node are up to you",
         ),
         (
             partial(read_credential, section.infrastructure_token_file, "infrastructure-token"),

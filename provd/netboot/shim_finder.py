@@ -52,6 +52,6 @@ class ShimFinder:
             for name, content in found.items():
                 (image / name).write_bytes(content)
         except (ClusterFailed, OSError, trio.TooSlowError) as exc:
-            log.info("no shim and GRUB for Secure Boot from a cluster member: %s", str(exc) or "too slow")
+            log.info("no shim and GRUB for Secure Boot from a cluster node: %s", str(exc) or "too slow")
         else:
-            log.info("copied shim and GRUB for Secure Boot from a cluster member")
+            log.info("copied shim and GRUB for Secure Boot from a cluster node")

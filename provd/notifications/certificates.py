@@ -33,6 +33,6 @@ def expiring(own: datetime | None, members: Sequence[Certificate], at: datetime)
     for one in members:
         if one.not_after is not None and one.not_after - at <= OVERDUE:
             yield (
-                f"the certificate of cluster member {one.node} expires on {one.not_after:%Y-%m-%d}. Run "
+                f"the certificate of node {one.node} expires on {one.not_after:%Y-%m-%d}. Run "
                 "`pvecm updatecerts --force` there, or renew it with ACME"
             )

@@ -114,6 +114,6 @@ def _check_machine(host: Host, lookup: Lookup, *, wipe: bool) -> None:
         raise Conflict(f"{other.message} {other.advice}")
     if wipe and lookup.namesake.links and not lookup.namesake.has(host.mac):
         raise Conflict(
-            f"the member {host.hostname} has no network card {host.mac}, so provd would erase another "
+            f"the node {host.hostname} has no network card {host.mac}, so provd would erase another "
             "machine. Remove it without erasing its disks, or register it with its own MAC address"
         )

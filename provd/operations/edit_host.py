@@ -90,7 +90,7 @@ class HostEditor:
         make_plan(self.config, server_type, new)
         if self.access.joins(old) and not self.access.joins(new) and _namesake(old, members) is not None:
             raise Invalid(
-                f"{old.hostname} is a cluster member, and hosts of the type {new.server_type} are not. "
+                f"{old.hostname} is in the cluster, and hosts of the type {new.server_type} are not. "
                 "Remove it from the cluster first",
                 "server_type",
             )
@@ -104,7 +104,7 @@ class HostEditor:
             is_member = not members and host.state is not State.REGISTERED and self.access.joins(host)
         if is_member:
             raise Invalid(
-                f"{host.hostname} is a cluster member, and Proxmox VE cannot rename one. Remove it from the "
+                f"{host.hostname} is in the cluster, and Proxmox VE cannot rename one. Remove it from the "
                 "cluster, then add it again under the new name",
                 "hostname",
             )

@@ -133,7 +133,7 @@ class ClusterRenewer:
         """
         if self.passwords.must_be_entered:
             raise Conflict(
-                "provd needs stored credentials for the cluster to rebuild its members: set "
+                "provd needs stored credentials for the cluster to rebuild its nodes: set "
                 "credentials.cluster_ssh_key_file or credentials.cluster_password_file"
             )
         survey = await self.survey()
@@ -380,7 +380,7 @@ class ClusterRenewer:
                 key=lambda host: host.hostname,
             )
         if not chosen:
-            raise Conflict("no member of the cluster can be renewed: register them as hosts first")
+            raise Conflict("no node of the cluster can be renewed: register them as hosts first")
         return sorted(chosen, key=lambda host: runs_provd(host) or bool(self.protection.own_guest_on(host)))
 
 

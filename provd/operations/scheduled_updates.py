@@ -146,7 +146,7 @@ class UpdateScheduler:
         )
         await self.find_members()
         if not (members := self.pending.members()):
-            raise Conflict("no member of the cluster is registered as a host")
+            raise Conflict("no node of the cluster is registered as a host")
         await self.pending.ask_all(members)
         if not (chosen := [host for host in members if await self._has_work(host, request)]):
             return False

@@ -156,7 +156,7 @@ class RegularSnapshots:
         async with admin.open_node(node.name) as session:
             machine = parse_description((await session.run(describe_command())).stdout)
             if not machine.identity.has(host.mac):
-                raise ProfileFailed(f"the member {node.name} has no network card with the address {host.mac}")
+                raise ProfileFailed(f"the node {node.name} has no network card with the address {host.mac}")
             risks = parse_risks(await session.run(risks_command(node.name)))
             system = await read_settings(session.run)
             cluster = await read_cluster_files(session.run)

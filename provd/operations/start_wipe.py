@@ -116,16 +116,16 @@ def _check_cluster(host: Host, lookup: Lookup) -> Check:
     if lookup.node(host.hostname) is not None:
         return impossible(
             "cluster",
-            f"{host.hostname} is a cluster member.",
+            f"{host.hostname} is in the cluster.",
             advice=f"Press “Remove…” on its page, and type {host.hostname} there to erase its disks too. Or "
             f"run `provd host remove {host.hostname} --cluster remove --wipe`.",
         )
     if other is not None and other.result is not Result.OK:
         return evolve(other, name="cluster")
     if isinstance(survey, str):
-        message = f"provd cannot check whether {host.hostname} is a cluster member."
+        message = f"provd cannot check whether {host.hostname} is in the cluster."
         return unknown("cluster", message, survey, "Run `provd cluster check`.")
-    return ok("cluster", f"{host.hostname} is not a cluster member.")
+    return ok("cluster", f"{host.hostname} is not in the cluster.")
 
 
 def _check_name(hostname: str, typed: str) -> None:

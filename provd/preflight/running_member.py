@@ -98,7 +98,7 @@ class MemberChecks:
         )
         checks = conditions.check(absence, await self.preflight.absences.add_to(facts, absence))
         if facts.own_guest:
-            checks.append(warning("provd", f"{facts.own_guest}. It moves to another member first."))
+            checks.append(warning("provd", f"{facts.own_guest}. It moves to another node first."))
         if runs_provd(facts.host):
             checks.append(warning("provd", f"provd runs on {facts.name}, and stops when you switch it off."))
         return _with(found, checks)
@@ -187,15 +187,15 @@ def _running_member(facts: Facts) -> Check:
             "member", "provd could not ask the cluster.", facts.survey, "Run `provd cluster check`."
         )
     if facts.cluster is None or facts.member is None:
-        return impossible("member", f"{name} is not a member of the cluster.")
+        return impossible("member", f"{name} is not in the cluster.")
     if not facts.credentials.ssh_key:
         advice = "Connect the cluster again, or set credentials.cluster_ssh_key_file."
         return impossible("member", "provd has no SSH key for the cluster.", advice=advice)
     if not facts.member.online:
         return impossible("member", f"{name} is offline.", advice="Start it, and check again.")
     if not facts.cluster.quorate:
-        return impossible("member", "The cluster has no quorum.", advice="Bring its members back.")
-    return ok("member", f"{name} is an online member of the cluster.")
+        return impossible("member", "The cluster has no quorum.", advice="Bring its nodes back.")
+    return ok("member", f"{name} is an online node of the cluster.")
 
 
 def _with(found: CheckedMember, checks: Sequence[Check]) -> CheckedMember:

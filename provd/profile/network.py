@@ -21,7 +21,7 @@ ATTEMPT_SECONDS = 10.0
 
 NETWORK_IN_USE = (
     "a wrong network could cost the cluster its quorum, and HA would reset nodes: move the HA "
-    "services of this node away and bring all members online, or change the network yourself"
+    "services of this node away and bring all nodes online, or change the network yourself"
 )
 
 _PATHS = 'conf="${PROVD_ROOT:-}/etc/network/interfaces" d="${PROVD_ROOT:-}/run/provd-network"\n'

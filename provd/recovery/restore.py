@@ -125,7 +125,7 @@ class Restorer:
         if request.uploaded:
             return _Found(file=upload, cluster=self.contents.cluster_name)
         if not access.exists or access.credentials.key is None:
-            raise Conflict("provd has no access to a cluster. Give the address of a member, or a file")
+            raise Conflict("provd has no access to a cluster. Give the address of a node, or a file")
         await self.copies.connection.member()  # It learns the other members.
         node, skipped = await fetch_newest(self.copies.admin.open_node, self.copies.members, key, target)
         return _Found(file=target, source=node, skipped=skipped, cluster=self.contents.cluster_name)

@@ -37,7 +37,7 @@ class Search:
         with suppress(ClusterFailed):
             if not login.status.quorate and await nodes.read_heads(login.root):
                 raise NeedsAnswer(
-                    f"the member {login.root.node_name} has no quorum, so provd cannot connect. But it has "
+                    f"the node {login.root.node_name} has no quorum, so provd cannot connect. But it has "
                     "copies of a former provd. To recover that one, give its recovery key: "
                     f"`provd recovery restore {login.address}`",
                     FIELD,
@@ -105,7 +105,7 @@ async def borrow_access(login: RootLogin, key: CopyKey, ssh: SshSection) -> tupl
     if not seed:
         if errors and all(isinstance(one, OtherKey) for one in errors):
             raise Invalid(OTHER_KEY, FIELD)
-        raise Conflict(f"{login.root.node_name} has no usable copy. Try another member, or a file")
+        raise Conflict(f"{login.root.node_name} has no usable copy. Try another node, or a file")
     addresses = {one.name: str(one.ip) for one in login.status.nodes if one.online and one.ip is not None}
     addresses[login.root.node_name] = str(login.address)
 

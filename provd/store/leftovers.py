@@ -123,6 +123,6 @@ def _describe_guests(db: Db, host_id: HostId) -> None:
         for row in db.execute("SELECT * FROM guests_away WHERE host_id = ? ORDER BY vmid", (host_id,))
     )
     if places:
-        put(db, host_id, RETURN_GUESTS, f"Its guests are on other members: {places}.")
+        put(db, host_id, RETURN_GUESTS, f"Its guests are on other nodes: {places}.")
     else:
         resolve(db, host_id, RETURN_GUESTS)

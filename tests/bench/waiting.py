@@ -126,7 +126,7 @@ async def measure(world, log, title, path, *, by_step):
     between = sum(gaps) / len(gaps) if gaps else 0
     own, whole = parts["pauses"] + parts["logins"] + between, parts["all"] + between
     lines = [
-        f"{title}: {own:.1f} s of {whole:.1f} s per member are provd's own ({own / whole:.0%}): pauses "
+        f"{title}: {own:.1f} s of {whole:.1f} s per node are provd's own ({own / whole:.0%}): pauses "
         f"{parts['pauses']:.1f} s, {parts['count']:.0f} logins {parts['logins']:.1f} s, "
         f"between {between:.1f} s"
     ]
@@ -182,7 +182,7 @@ async def downloads(directory):
             waited[count] = sum(seconds(ended) - seconds(began) for began, ended in rows)
     return [
         f"with downloads of {DOWNLOAD_SECONDS} s each, the steps that use apt take {waited[1]:.0f} s for one "
-        f"member and {waited[5]:.0f} s for five: {waited[5] / waited[1]:.2f} times as long"
+        f"node and {waited[5]:.0f} s for five: {waited[5] / waited[1]:.2f} times as long"
     ]
 
 

@@ -12,7 +12,7 @@ def connect_cluster(page: Page, address: str, password: str, code: str, look: Ca
     """Returns the fingerprint that was shown."""
     page.get_by_role("link", name="Connect your cluster").click()
     page.wait_for_url(re.compile(r"/cluster"))
-    page.get_by_label("Address of any member").fill(address)
+    page.get_by_label("Address of any node").fill(address)
     look("connect")
     page.get_by_role("button", name="Continue").click()
     dialog = page.get_by_role("dialog")

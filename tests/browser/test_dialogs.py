@@ -69,7 +69,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
             state.guests = [Guest(vmid=100, node="pve3", name="files")]
         choose(page, "Remove…")
         dialog.get_by_label("Also remove it from the cluster").check()
-        expect(page.locator("#removal")).to_contain_text("Its guests move to other members: 100 files")
+        expect(page.locator("#removal")).to_contain_text("Its guests move to other nodes: 100 files")
         assert not is_valid(dialog)
         dialog.get_by_label("Also erase all its disks").check()
         expect(dialog.get_by_label("To erase, type pve3")).to_be_visible()

@@ -64,6 +64,6 @@ def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, scr
         open_page(page, "/cluster")
         page.get_by_role("button", name="Disconnect…").click()
         page.get_by_role("dialog").get_by_role("button", name="Disconnect").click()
-        expect(page.get_by_label("Address of any member")).to_be_visible()
+        expect(page.get_by_label("Address of any node")).to_be_visible()
         assert not world.cluster.read().tokens
         page.context.close()

@@ -68,7 +68,7 @@ def test_a_machine_becomes_a_member(lab: Homelab, page: Page, visit: Visit) -> N
         expect(word(host_page.locator("#status"), "ready")).to_be_visible()
         expect(word(operation_page.locator("#outcome"), "done")).to_be_visible()
         expect(step(operation_page, "ready")).to_have_attribute("data-place", "done")
-        expect(operation_page.get_by_role("log")).to_contain_text("nuc1 is a member of the cluster")
+        expect(operation_page.get_by_role("log")).to_contain_text("nuc1 is in the cluster")
         expect(host_page.locator(f"[data-operation='{operation['id']}']")).to_contain_text("done")
     assert machine.wipes() == 1
 

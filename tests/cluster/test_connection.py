@@ -94,7 +94,7 @@ async def test_uses_another_member_if_the_configured_one_is_down(tmp_path: Path)
 async def test_skips_members_to_avoid(tmp_path: Path) -> None:
     """By name, including the configured one."""
     async with open_lab(tmp_path) as lab:
-        with pytest.raises(ClusterFailed, match="knows no other cluster member than pve1"):
+        with pytest.raises(ClusterFailed, match="knows no other cluster node than pve1"):
             await lab.served_by(avoid=("pve1",))
         await lab.served_by()
         assert await lab.served_by(avoid=("pve1",)) in ("pve2", "pve3")
@@ -382,5 +382,5 @@ async def test_forget_drops_a_member_with_its_host_keys(tmp_path: Path) -> None:
             await lab.store.write(lambda db, name=name: members.pin_host_keys(db, name, ["ssh-rsa AA"]))
             await lab.connection.forget(name.upper())
         assert [(one.name, one.ssh_host_keys) for one in lab.store.read(members.everyone)] == [("pve1", ())]
-        with pytest.raises(NotFound, match="known members: pve1"):
+        with pytest.raises(NotFound, match="known nodes: pve1"):
             await lab.connection.forget("pve2")

@@ -168,7 +168,7 @@ def test_reports_certificates_that_were_not_renewed_in_time() -> None:
     assert list(expiring(NOW + timedelta(days=20), members[1:], NOW)) == []
     own, pve1 = expiring(NOW + timedelta(days=3), members, NOW)
     assert own.startswith("the HTTPS certificate of provd expires on 2026-12-20")
-    assert pve1.startswith("the certificate of cluster member pve1 expires on 2026-12-28")
+    assert pve1.startswith("the certificate of node pve1 expires on 2026-12-28")
 
 
 @pytest.mark.parametrize(

@@ -37,7 +37,7 @@ class Member:
 
     async def services_on(self, node: str, password: None) -> list[HaService]:
         if self.members == 1:
-            raise ClusterFailed("no other member to ask")
+            raise ClusterFailed("no other node to ask")
         return [HaService(sid=one, node=node, state="started") for one in self.services]
 
     @asynccontextmanager
@@ -78,7 +78,7 @@ async def apply(directory: Path, member: Member) -> bool:
         (Member(services=["vm:100"]), True),
         (Member(in_maintenance=["pve2"]), True),
     ],
-    ids=["spare votes", "the only member", "no spare votes", "HA services", "a member in maintenance"],
+    ids=["spare votes", "the only node", "no spare votes", "HA services", "a node in maintenance"],
 )
 async def test_a_network_cannot_cost_the_quorum(tmp_path: Path, member: Member, *, kept: bool) -> None:
     """HA would reset the node, or all others."""

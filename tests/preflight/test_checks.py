@@ -360,7 +360,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("nodeid", options(nodeid=9), OK, "9"),
     ("nodeid", options(nodeid=1), FINAL, "pve1"),
     # --- the way to the cluster
-    ("cluster", GOOD, OK, "5 of 5 members online"),
+    ("cluster", GOOD, OK, "5 of 5 nodes online"),
     ("cluster", evolve(GOOD, survey=None), OK, ""),
     ("cluster", evolve(GOOD, survey="all are down"), UNKNOWN, "all are down"),
     ("cluster", seen(cluster=None), FINAL, "pvecm create"),
@@ -528,7 +528,7 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
         "102 db (running), b",
     ),
     ("guests", evolve(seen(DRAINED, guests=(guest(),)), migrations="no route"), UNKNOWN, "no route"),
-    ("guests", seen(DRAINED, guests=(guest(),), ha_maintenance=OTHERS), BLOCKED, "No other member"),
+    ("guests", seen(DRAINED, guests=(guest(),), ha_maintenance=OTHERS), BLOCKED, "No other node"),
     ("guests", hidden("guests"), UNKNOWN, "the token may not"),
     ("ha", GOOD, OK, ""),
     ("ha", seen(ha_services=(HERE,)), BLOCKED, "`--drain`"),

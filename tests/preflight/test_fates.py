@@ -119,7 +119,7 @@ def lab(tmp_path):
         ({"server": "PVE3.lan"}, {"pve1": ["a"]}, "unknown", "pve3 was the server"),
         ({"type": "iscsi", "portal": "10.0.0.3:3260"}, {"pve1": ["a"]}, "unknown", "pve3 was the server"),
         ({"nodes": "pve2,pve3"}, {"pve2": ["a"]}, "shared", "found"),
-        ({"nodes": "pve3"}, {"pve1": ["a"]}, "unknown", "no running member has it"),
+        ({"nodes": "pve3"}, {"pve1": ["a"]}, "unknown", "no running node has it"),
         ({"type": "dir", "path": "/var/lib/vz"}, {"pve1": ["a"]}, "lost", "marked as shared"),
         ({"type": "dir", "path": "/mnt/data"}, {"pve1": []}, "unknown", "marked as shared"),
         ({"type": "lvm", "vgname": "pve"}, {"pve1": []}, "lost", "marked as shared"),

@@ -261,7 +261,7 @@ async def test_the_security_policy_of_the_worker(parts: Parts) -> None:
 
 def test_checks_of_several_hosts_have_different_ids() -> None:
     """A page that is updated in place keeps open what the user has opened, by its id."""
-    checks = [preflight_check_view(ok("cluster", "All members are online."))]
+    checks = [preflight_check_view(ok("cluster", "All nodes are online."))]
     host = {"hostname": "pve1", "verdict": "ok", "disks": ["/dev/sda"], "forecast": None, "checks": checks}
     host |= {"untested": [], "accept_untested": []}
     template = environment().get_template("hosts/checked-hosts.html")

@@ -11,7 +11,7 @@ from provd.domain.installation.restore import Restore
 restore_option = click.option(
     "--restore",
     type=click.Choice([one.value for one in Restore]),
-    help="What a member gets back. essentials (default): what the cluster and the guests need. everything: "
+    help="What a node gets back. essentials (default): what the cluster and the guests need. everything: "
     "also added packages, users and files. clean: no old file.",
 )
 

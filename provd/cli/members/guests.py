@@ -39,7 +39,7 @@ def guests(
     yes: bool,
     output: str,
 ) -> None:
-    """List, start and restore the guests of a dead or replaced member.
+    """List, start and restore the guests of a dead or replaced node.
 
     Each option with a VMID can be repeated.
     """

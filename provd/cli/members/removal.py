@@ -14,7 +14,7 @@ from provd.cli.wipe import described
 @click.option(
     "--cluster",
     type=click.Choice(["remove", "keep"]),
-    help="For cluster members. remove: also from the cluster and the inventory. keep: only from provd.",
+    help="For cluster nodes. remove: also from the cluster and the inventory. keep: only from provd.",
 )
 @click.option("--wipe", is_flag=True, help="With --cluster remove: also erase its disks.")
 @password_option
@@ -62,7 +62,7 @@ def _check(client: Client, host: Json, cluster: str | None, wipe: bool, password
         raise Failed(checked["problem"])
     if checked["member"] and cluster is None:
         raise Failed(
-            f"{host['hostname']} is a cluster member: use --cluster remove to also remove it from the "
+            f"{host['hostname']} is in the cluster: use --cluster remove to also remove it from the "
             "cluster and the inventory, or --cluster keep to remove it from provd only"
         )
     return checked

@@ -92,7 +92,7 @@ def replace(
     output: str,
     **options: object,
 ) -> None:
-    """Replace a dead member with a new disk or another machine.
+    """Replace a dead node with a new disk or another machine.
 
     It comes back with its name, address, node ID and the settings of its last snapshot. The cluster gets a
     new corosync key, so that the old system stays out. If no node is left, it also gets the cluster's saved

@@ -13,7 +13,7 @@ from provd.domain.text.wording import listed
 @output_option
 @click.pass_obj
 def snapshots(client: Client, host: str, take: bool, output: str) -> None:
-    """List the snapshots of a member's settings."""
+    """List the snapshots of a node's settings."""
     path = f"/api/hosts/{client.host(host)['id']}/snapshots"
     found = client.post(path, {}) if take else client.get(path)
     if output == "json":

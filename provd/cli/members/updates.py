@@ -52,9 +52,9 @@ def update_host(
     yes: bool,
     output: str,
 ) -> None:
-    """Install the updates of a member.
+    """Install the updates of a node.
 
-    If they need a restart, its guests move to other members, and back afterwards.
+    If they need a restart, its guests move to other nodes, and back afterwards.
     """
     request = {**_guests(restart_guests, shut_down_guests), "restart_hosts": not no_restart}
     if started := _start_host(client, "update", host, request, dry_run, yes, output):
@@ -80,9 +80,9 @@ def restart_host(
     yes: bool,
     output: str,
 ) -> None:
-    """Restart a member, and verify it.
+    """Restart a node, and verify it.
 
-    Its guests move to other members, and back afterwards.
+    Its guests move to other nodes, and back afterwards.
     """
     request = _guests(restart_guests, shut_down_guests)
     if started := _start_host(client, "restart", host, request, dry_run, yes, output):
@@ -131,7 +131,7 @@ def update_cluster(
     yes: bool,
     output: str,
 ) -> None:
-    """Update HOSTS one at a time. Default: all members.
+    """Update HOSTS one at a time. Default: all nodes.
 
     `provd cluster renewal` shows the progress, and pauses, resumes or ends it.
     """
@@ -158,7 +158,7 @@ def restart_cluster(
     yes: bool,
     output: str,
 ) -> None:
-    """Restart HOSTS one at a time. Default: all members.
+    """Restart HOSTS one at a time. Default: all nodes.
 
     `provd cluster renewal` shows the progress, and pauses, resumes or ends it.
     """
@@ -181,7 +181,7 @@ def _start_cluster(
 
 
 @click.command()
-@click.option("--refresh", is_flag=True, help="Let the members download their package lists first.")
+@click.option("--refresh", is_flag=True, help="Let the nodes download their package lists first.")
 @output_option
 @click.pass_obj
 def updates(client: Client, refresh: bool, output: str) -> None:
@@ -201,7 +201,7 @@ def updates(client: Client, refresh: bool, output: str) -> None:
         )
         for one in found
     ]
-    print_table(("host", "updates", "restart", "kernel", "checked"), rows, none="No member is registered")
+    print_table(("host", "updates", "restart", "kernel", "checked"), rows, none="No node is registered")
     for one in found:
         if one["problem"]:
             click.secho(f"{one['hostname']}: {one['problem']}", fg="yellow", err=True)
@@ -218,9 +218,9 @@ def updates(client: Client, refresh: bool, output: str) -> None:
 def maintenance(
     client: Client, host: str, mode: str, restart_guests: bool, waits: bool, yes: bool, output: str
 ) -> None:
-    """Empty a member, or bring its guests back.
+    """Empty a node, or bring its guests back.
 
-    After `on` has ended, you can shut the member down. Start it again before `off`.
+    After `on` has ended, you can shut the node down. Start it again before `off`.
     """
     path = f"/api/hosts/{client.host(host)['id']}/maintenance"
     if mode == "off":

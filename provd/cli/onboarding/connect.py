@@ -26,7 +26,7 @@ def connect(
     create_cluster: str | None,
     output: str,
 ) -> None:
-    """Connect the cluster of the member at ADDRESS, and import its members.
+    """Connect the cluster of the node at ADDRESS, and import its nodes.
 
     provd logs in as root@pam once, creates its own API token and SSH key, and does not keep the password.
     """
@@ -62,7 +62,7 @@ def connect(
 @yes_option
 @click.pass_obj
 def disconnect(client: Client, force: bool, yes: bool) -> None:
-    """Remove provd's API token and SSH key from the cluster, and forget it. Its members keep running."""
+    """Remove provd's API token and SSH key from the cluster, and forget it. Its nodes keep running."""
     confirm("Remove provd's access from the cluster?", yes)
     left = client.request("DELETE", PATH, force=str(force).lower())["left"]
     click.echo("Disconnected" + ("" if left else ". The cluster no longer accepts token and key"), err=True)
@@ -75,7 +75,7 @@ def disconnect(client: Client, force: bool, yes: bool) -> None:
 @output_option
 @click.pass_obj
 def import_members(client: Client, server_type: str | None, output: str) -> None:
-    """Make the members of the cluster ready hosts. Nothing is changed on them.
+    """Make the nodes of the cluster ready hosts. Nothing is changed on them.
 
     The exit code is 3 if one could not be imported.
     """
@@ -93,4 +93,4 @@ def print_members(imported: Json, output: str) -> None:
         (one["name"], one["host_id"] or f"not imported: {one['problem'] or 'an operation is changing it'}")
         for one in imported["members"]
     ]
-    print_table(("member", "host"), rows, none=f"No member was imported yet: {imported['problem']}")
+    print_table(("member", "host"), rows, none=f"No node was imported yet: {imported['problem']}")

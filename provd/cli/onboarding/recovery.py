@@ -128,7 +128,7 @@ def restore(
 ) -> None:
     """Take over from the newest copy, and lock the former provd out.
 
-    ADDRESS is any member. Leave it out if provd is connected already, or if no node is left.
+    ADDRESS is any node. Leave it out if provd is connected already, or if no node is left.
     """
     login = ask_login(client, address, fingerprint, password, second_factor) if address else {}
     request = {"recovery_key": read_key(key_file), "uploaded": file is not None, "replace": replace}

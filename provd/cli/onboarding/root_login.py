@@ -14,7 +14,7 @@ PATH = "/api/cluster/connection"
 
 def login_options(command: Command) -> Command:
     fingerprint = click.option(
-        "--fingerprint", help="SHA-256 of the member's certificate. Default: show it, and ask."
+        "--fingerprint", help="SHA-256 of the node's certificate. Default: show it, and ask."
     )
     code = click.option(
         "--second-factor", metavar="CODE", help="A TOTP code, a recovery key or a Yubico OTP."
@@ -32,7 +32,7 @@ def ask_login(
         address, fingerprint = found["address"], found["fingerprint"]
         shown = (
             f"The certificate of {address} has the fingerprint\n  {fingerprint}\n"
-            "Compare it with the output of `pvenode cert info` on that member."
+            "Compare it with the output of `pvenode cert info` on that node."
         )
         if not asks:
             raise WrongUse(f"{shown} Then pass it with --fingerprint")

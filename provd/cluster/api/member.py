@@ -285,7 +285,7 @@ class Member:
             if mismatch := find_mismatch(exc):
                 raise CertificateChanged(self.name, mismatch.expected, mismatch.actual) from exc
             kind = Interrupted if isinstance(exc, DROPPED) else ClusterFailed
-            raise kind(f"cannot connect to the cluster member {self.name}: {describe_failure(exc)}") from exc
+            raise kind(f"cannot connect to the node {self.name}: {describe_failure(exc)}") from exc
 
 
 async def check_certificate(address: str, port: int, fingerprint: str) -> None:

@@ -31,7 +31,7 @@ def parse_address(text: str, port: int) -> str:
     except ValueError:
         is_valid = False
     if not is_valid:
-        raise Invalid("enter the IP address or the name of a cluster member, like 192.168.1.11", "address")
+        raise Invalid("enter the IP address or the name of a cluster node, like 192.168.1.11", "address")
     if given not in (None, port):
         raise Invalid(f"provd reaches Proxmox VE on port {port} (proxmox.api_port), not {given}", "address")
     return name
@@ -60,4 +60,4 @@ async def read_fingerprint(address: IPAddress, port: int) -> str:
             return exc.actual
         except ClusterFailed as exc:
             problem = str(exc)
-    raise Invalid(f"{problem}. Check the address, and that the member is running", "address")
+    raise Invalid(f"{problem}. Check the address, and that the node is running", "address")

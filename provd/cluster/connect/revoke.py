@@ -19,7 +19,7 @@ from provd.system.ssh import AuthRefused, Session, connect
 
 
 def user_remains(user: str) -> str:
-    return f"The user {user} and its API token may remain: run `pveum user delete {user}` on a member"
+    return f"The user {user} and its API token may remain: run `pveum user delete {user}` on a node"
 
 
 def key_remains(key: KeyPair) -> str:

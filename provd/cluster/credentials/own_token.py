@@ -94,7 +94,7 @@ class OwnToken:
                 problems.append(str(exc) or f"{member.name} did not respond")
             else:
                 return ""
-        return "; ".join(problems) or "provd knows no member"
+        return "; ".join(problems) or "provd knows no node"
 
     async def _warn(self, end: datetime, problem: str) -> None:
         message = (

@@ -59,7 +59,7 @@ async def resolve_names(
     answers = dict(word.partition("=")[::2] for word in done.stdout.split())
     found = {name: address for name in names if (address := literal(answers.get(name, "")))}
     if missing := [name for name in names if name not in found]:
-        raise ClusterFailed(f"a member cannot resolve {', '.join(missing)} from corosync.conf")
+        raise ClusterFailed(f"a node cannot resolve {', '.join(missing)} from corosync.conf")
     return found
 
 

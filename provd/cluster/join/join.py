@@ -114,7 +114,7 @@ class ClusterJoin:
             )
         if undone.stdout:
             await context.report(Event.JOIN_CLEANED, "removed what the failed join left on the host")
-        failure = "its members did not answer in time"
+        failure = "its nodes did not answer in time"
         with trio.move_on_after(REFUSED_SECONDS):
             while True:
                 try:
@@ -179,7 +179,7 @@ class ClusterJoin:
         name = entry.name if (entry := cluster.node(hostname)) is not None else hostname
         compare = partial(self._admin.compare_certificate, name, address, context.password)
         await wait_for_certificate(hostname, compare, partial(context.report, Event.JOIN_CERTIFICATE))
-        await context.report(Event.JOIN_VERIFIED, f"an existing member confirmed {hostname} as a member")
+        await context.report(Event.JOIN_VERIFIED, f"an existing node confirmed {hostname} as a node")
 
     # --- after a failure ---
 
@@ -217,7 +217,7 @@ async def _start(context: OperationContext, session: Session, files: CorosyncFil
     if started.exit_status != 0:
         raise JoinFailed(f"{context.operation.hostname} could not start to join: {one_line(started.stderr)}")
     await context.report(
-        Event.JOIN_STARTED, f"the cluster has a new member {context.operation.hostname}: starting corosync"
+        Event.JOIN_STARTED, f"the cluster has a new node {context.operation.hostname}: starting corosync"
     )
 
 
@@ -267,4 +267,4 @@ async def wait_for_certificate(
             f"{hostname} joined, but {CERTIFICATE_SECONDS:.0f} s later {failure}: look at `journalctl -u "
             "pveproxy` on it"
         ) from failure
-    await report(f"{hostname} is a member, but its certificate could not be compared: {failure}")
+    await report(f"{hostname} is in the cluster, but its certificate could not be compared: {failure}")

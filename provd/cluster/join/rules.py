@@ -32,7 +32,7 @@ def obstacle(
             return None  # perhaps only its vote is missing: removing its entry restores the quorum
         case Quorum.NONE:
             offline = ", ".join(cluster.offline) or "none"
-            return f"the cluster has no quorum and accepts no new members (offline: {offline}); bring it back"
+            return f"the cluster has no quorum and accepts no new nodes (offline: {offline}); bring it back"
         case Quorum.IN_MAINTENANCE:
             return (
                 f"the cluster needs all its votes meanwhile: end the maintenance of {', '.join(sorted(off))}"
@@ -43,7 +43,7 @@ def obstacle(
             return f"the cluster has no quorum until {changing} is back or removed"
     return (
         f"only {rest.votes_without()} of the cluster's {rest.expected_votes} votes are present, and it would"
-        f" lose its quorum while {hostname} joins; bring more of its members back"
+        f" lose its quorum while {hostname} joins; bring more of its nodes back"
     )
 
 
@@ -86,7 +86,7 @@ def fit_links(
             if address in (literal(text), names.get(text)):
                 raise JoinFailed(
                     f"the cluster lists {address} as the address of {node.name}: give {hostname} another "
-                    f"address, or run `pvecm delnode {node.name}` on a member if {node.name} is gone for good"
+                    f"address, or run `pvecm delnode {node.name}` on a node if {node.name} is gone for good"
                 )
     return links
 
@@ -100,7 +100,7 @@ def leftovers(cluster: Cluster, hostname: str, address: IPAddress | None, *, add
     if entry is None or address is None or not (added or has_address(entry, address)):
         return ""
     rest = cluster.without_node(hostname)
-    command = f"`pvecm delnode {entry.name}` on another member"
+    command = f"`pvecm delnode {entry.name}` on another node"
     if not cluster.quorate or cluster.spare_votes({hostname}) < 0:
         # To lower the expected votes while members are missing would split the cluster.
         command = (

@@ -216,7 +216,7 @@ class ClusterLeave:
             return
         if not await self.is_listed(context):
             await context.report(
-                Event.CLUSTER_UNDO, f"{node} is no longer a member of the cluster: rebuild it", Level.WARNING
+                Event.CLUSTER_UNDO, f"{node} is no longer in the cluster: rebuild it", Level.WARNING
             )
             return
         try:

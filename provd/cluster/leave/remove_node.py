@@ -90,7 +90,7 @@ async def _next_step(
         votes = await _lower_expected_votes(context, admin, cluster)
         return (
             Event.CLUSTER_EXPECTED_VOTES,
-            f"the other members have quorum again without {node} (pvecm expected {votes})",
+            f"the other nodes have quorum again without {node} (pvecm expected {votes})",
         )
     await admin.remove_node(node, context.password)
     return Event.CLUSTER_NODE_REMOVED, f"{node} was removed from the cluster (pvecm delnode)"
@@ -118,7 +118,7 @@ async def _lower_expected_votes(context: OperationContext, admin: ClusterAdmin, 
             raise
         raise ManualStepNeeded(
             f"the cluster has no quorum without {node}: run `pvecm expected {votes}` and then "
-            f"`pvecm delnode {node}` on another member ({exc})"
+            f"`pvecm delnode {node}` on another node ({exc})"
         ) from exc
     return votes
 

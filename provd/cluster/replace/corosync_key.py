@@ -74,7 +74,7 @@ async def renew_key(
                     raise ClusterFailed(f"{name} cannot get a new corosync key: {exc}") from exc
                 await _run(name, sessions[name], _RECEIVE, line)
         if preparing.cancelled_caught:
-            raise ClusterFailed(f"the members did not get a new corosync key within {PREPARE_SECONDS:.0f} s")
+            raise ClusterFailed(f"the nodes did not get a new corosync key within {PREPARE_SECONDS:.0f} s")
         if obstacle := await last_look():
             await _on_all(sessions, _DISCARD)
             raise ClusterFailed(obstacle)
@@ -85,11 +85,11 @@ async def _switch(sessions: Mapping[str, Session]) -> None:
     """A cancellation waits, so that it does not leave the members with different files."""
     if problem := await _on_all(sessions, _EXCHANGE):
         left = await _on_all(sessions, _REVERT)
-        advice = f"Make /etc/corosync/authkey the same on all members before corosync reloads: {left}"
+        advice = f"Make /etc/corosync/authkey the same on all nodes before corosync reloads: {left}"
         raise ClusterFailed(f"the corosync key was not changed: {problem}", advice=[advice] if left else [])
     first = next(iter(sessions))
     if problem := await _on_all({first: sessions[first]}, _RELOAD):
-        raise ClusterFailed(f"all members have the new key, but corosync has not loaded it: {problem}")
+        raise ClusterFailed(f"all nodes have the new key, but corosync has not loaded it: {problem}")
     if problem := await _on_all(sessions, _FINISH):
         raise ClusterFailed(f"corosync has the new key, but a copy of the old one is left: {problem}")
 

@@ -47,7 +47,7 @@ def judge_cluster(
             yield blocked(
                 "cluster",
                 f"The cluster does not respond: {failure}.",
-                advice="Start a member, or correct the settings under proxmox and credentials.",
+                advice="Start a node, or correct the settings under proxmox and credentials.",
             )
         return
     cluster = survey.cluster
@@ -89,8 +89,8 @@ def judge_access(access: Access) -> Iterator[Check]:
     if not access.key:
         yield warning(
             "SSH key",
-            "There is no SSH key: provd cannot put members into HA maintenance, stop the old system of a "
-            "rebuilt member from rejoining, or clean up after it.",
+            "There is no SSH key: provd cannot put nodes into HA maintenance, stop the old system of a "
+            "rebuilt node from rejoining, or clean up after it.",
             advice=f"{CONNECT} Or set credentials.cluster_ssh_key_file.",
         )
 
@@ -101,7 +101,7 @@ def judge_unseen(survey: Survey, access: Access) -> Iterator[Check]:
             "permissions",
             f"provd has no permission to read: {', '.join(FIELDS[field] for field in denied)}.",
             survey.unseen[denied[0]],
-            f"On a member, run `pveum acl modify / --tokens '{access.token or 'provd@pve!reads'}' --roles "
+            f"On a node, run `pveum acl modify / --tokens '{access.token or 'provd@pve!reads'}' --roles "
             "PVEAuditor`, and the same with --users for its user.",
         )
     for field in sorted(survey.unseen.keys() - survey.denied):
@@ -113,7 +113,7 @@ def judge_ssh(cluster: Cluster, access: Access) -> Iterator[Check]:
         return
     failed = {name: why for name, why in access.ssh_results.items() if why}
     advice = (
-        "Add the public key to /etc/pve/priv/authorized_keys. If the member was reinstalled, run `provd "
+        "Add the public key to /etc/pve/priv/authorized_keys. If the node was reinstalled, run `provd "
         "cluster forget NAME` to accept its new host key."
     )
     for name, why in sorted(failed.items()):
@@ -121,7 +121,7 @@ def judge_ssh(cluster: Cluster, access: Access) -> Iterator[Check]:
     if working := sorted(access.ssh_results.keys() - failed.keys()):
         yield ok("SSH", f"SSH works on {', '.join(working)}.")
     elif failed:
-        yield blocked("SSH", "SSH works on none of the members.", advice=advice)
+        yield blocked("SSH", "SSH works on none of the nodes.", advice=advice)
 
 
 # --- the cluster ----------------------------------------------------------------------------------
@@ -135,21 +135,21 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
             "quorum",
             "The cluster has no quorum, so its configuration is read-only.",
             votes,
-            "Bring its other members back. Use `pvecm expected` only if members are gone for good.",
+            "Bring its other nodes back. Use `pvecm expected` only if nodes are gone for good.",
         )
     elif len(cluster.nodes) == 1:
         yield warning(
             "quorum",
-            "The cluster has a single member, which has no quorum while another one joins.",
+            "The cluster has a single node, which has no quorum while another one joins.",
             votes,
-            "Do not change this member while another one joins.",
+            "Do not change this node while another one joins.",
         )
     elif spare == 0:
         yield warning(
             "quorum",
             "Quorum holds with no votes to spare.",
             votes,
-            "Bring offline members back, or add another one.",
+            "Bring offline nodes back, or add another one.",
         )
     else:
         yield ok("quorum", f"Quorum holds with {spare} {'vote' if spare == 1 else 'votes'} to spare.", votes)
@@ -157,7 +157,7 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
 
 def judge_members(cluster: Cluster) -> Iterator[Check]:
     if not cluster.offline:
-        yield ok("members", f"All {len(cluster.nodes)} members of {cluster.name} are online.")
+        yield ok("members", f"All {len(cluster.nodes)} nodes of {cluster.name} are online.")
     for name in cluster.offline:
         yield warning(
             "members",
@@ -176,9 +176,9 @@ def judge_configured(section: ProxmoxSection, survey: Survey, cluster: Cluster) 
             return  # the configured member may be the one that is being rebuilt
         yield warning(
             "proxmox.existing_node",
-            f"{address} does not seem to be a member of {cluster.name}.",
-            advice="Set it and proxmox.join_fingerprint to a permanent member. Until then, provd uses the "
-            "members it remembers.",
+            f"{address} does not seem to be in {cluster.name}.",
+            advice="Set it and proxmox.join_fingerprint to a permanent node. Until then, provd uses the "
+            "nodes it remembers.",
         )
     elif node is not None and (current := served.get(node.name)) is not None and current != pinned:
         yield ok(
@@ -209,7 +209,7 @@ def judge_releases(survey: Survey) -> Iterator[Check]:
         releases = ", ".join(f"{name} {release}" for name, release in sorted(survey.releases.items()))
         yield warning(
             "releases",
-            "The members run different Proxmox VE releases.",
+            "The nodes run different Proxmox VE releases.",
             releases,
             "Upgrade all of them to one release.",
         )
@@ -242,7 +242,7 @@ def judge_qdevice(cluster: Cluster) -> Iterator[Check]:
             "QDevice",
             "The QDevice makes the number of votes even, so the cluster depends on it and gains nothing.",
             votes,
-            "Unless a member is being rebuilt, run `pvecm qdevice remove`.",
+            "Unless a node is being rebuilt, run `pvecm qdevice remove`.",
         )
     else:
         yield ok("QDevice", "The QDevice is connected.", votes)
@@ -258,8 +258,8 @@ def troubles(survey: Survey) -> Mapping[str, tuple[str, str]]:
         return {}
     found = {
         f"offline/{node.name}": (
-            f"cluster member {node.name} is offline",
-            f"cluster member {node.name} is online again or was removed",
+            f"cluster node {node.name} is offline",
+            f"cluster node {node.name} is online again or was removed",
         )
         for node in cluster.nodes
         if not node.online

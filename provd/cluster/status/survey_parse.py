@@ -194,7 +194,7 @@ def parse_cluster(
     if status.name is None:
         return None
     if not configured:
-        raise ClusterFailed(f"the cluster {status.name} did not report the votes of its members")
+        raise ClusterFailed(f"the cluster {status.name} did not report the votes of its nodes")
     by_name = {node.name: node for node in configured}
     nodes = []
     for seen in status.nodes:

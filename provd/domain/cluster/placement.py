@@ -91,7 +91,7 @@ class _Planner:
     def _place(self, one: Migration) -> Placement:
         guest, allowed = one.guest, self._allowed(one)
         if one.obstacle or not self._members:
-            return Placement(guest, Way.STAYS, one.obstacle or "no other member is online")
+            return Placement(guest, Way.STAYS, one.obstacle or "no other node is online")
         if not allowed:
             return Placement(guest, Way.STAYS, f"its HA rules exclude {', '.join(self._members)}")
         options = [self._option(one, name) for name in allowed]
@@ -99,7 +99,7 @@ class _Planner:
             # HA looks only at its rules, and by default at the number of services on each node.
             unfit = [it for it in options if it.way is Way.STAYS]
             if unfit and unfit != options:
-                advice = "exclude that member with an HA rule"
+                advice = "exclude that node with an HA rule"
                 return Placement(guest, Way.STAYS, f"HA chooses its target, and {_reasons(unfit)}: {advice}")
             load = Counter(self._service_nodes.values())
             options = unfit or [min(options, key=lambda it: load[it.target])]

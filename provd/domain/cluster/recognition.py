@@ -29,7 +29,7 @@ class MemberMachine:
         return self.name.lower() == name.lower()
 
     def __str__(self) -> str:
-        return f"the member {self.name} of the cluster {self.cluster}".rstrip()
+        return f"the node {self.name} of the cluster {self.cluster}".rstrip()
 
 
 @frozen

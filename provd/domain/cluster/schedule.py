@@ -67,9 +67,9 @@ class Schedule:
     def options(self) -> str:
         """For people, without full stop."""
         if not self.restart_hosts:
-            return "no member restarts"
+            return "no node restarts"
         allowed = {
-            "members restart if needed": True,
+            "nodes restart if needed": True,
             "guests that cannot migrate live may restart": self.restart_guests,
             "guests that cannot move may be shut down": self.shut_down_guests,
         }

@@ -100,7 +100,7 @@ UPDATE = Definition(
 
 RESTART = Definition(
     phases=[
-        Phase("check", "Empty the member", [absence.WAIT_FOR_TURN, restart.CHECK_RESTART, *_EMPTYING]),
+        Phase("check", "Empty the node", [absence.WAIT_FOR_TURN, restart.CHECK_RESTART, *_EMPTYING]),
         *_RESTARTING,
     ],
     on_start=_start,
@@ -111,7 +111,7 @@ MAINTENANCE = Definition(
     phases=[
         Phase(
             "turn",
-            "Empty the member",
+            "Empty the node",
             [
                 absence.WAIT_FOR_TURN,
                 guests.START_MAINTENANCE,

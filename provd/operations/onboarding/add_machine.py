@@ -103,7 +103,7 @@ class MachineAdder:
         if other is not None and other.result in (Result.BLOCKED, Result.UNKNOWN):
             raise Conflict(other.message, advice=[other.advice])
         if isinstance(lookup.survey, str):
-            raise Conflict(f"provd cannot check whether {host.hostname} is a cluster member: {lookup.survey}")
+            raise Conflict(f"provd cannot check whether {host.hostname} is in the cluster: {lookup.survey}")
         return await self.operations.start(host_id, Kind.INSPECTION, by)
 
     def configured_system(self, host: Host) -> RootSystem:
@@ -145,7 +145,7 @@ class MachineAdder:
         # A rebuild under the name of a member would remove that member, so the list must be current.
         lookup = await self.rebuilds.preflight.look_up(self.fleet.host(host_id), None)
         if lookup.node(request.hostname) is not None:
-            raise Invalid(f"{request.hostname} is a member of the cluster: choose another name", "hostname")
+            raise Invalid(f"{request.hostname} is in the cluster: choose another name", "hostname")
         host, identity = await self.fleet.change(lambda change: self._prepare(change, host_id, request, by))
         try:
             if request.new_cluster is None:

@@ -210,7 +210,7 @@ class ClusterConnector:
                 failures.append(str(exc) or f"{member.name} did not respond")
             else:
                 return []
-        return failures or ["provd knows no member"]
+        return failures or ["provd knows no node"]
 
     def _require_no_cluster(self) -> None:
         if (node := self.config.proxmox.existing_node) is not None:
@@ -234,7 +234,7 @@ async def _cluster_of(
         return new.name, new
     if not status.quorate:
         raise Conflict(
-            f"the member {root.node_name} has no quorum, so {status.name} is read-only. Start the other "
-            "members, or enter the address of another one"
+            f"the node {root.node_name} has no quorum, so {status.name} is read-only. Start the other "
+            "nodes, or enter the address of another one"
         )
     return status.name, None

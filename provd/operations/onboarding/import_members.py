@@ -203,7 +203,7 @@ class MemberImporter:
         hosts.set_layout(db, host.id, found.layout)
         hosts.set_found(db, host.id, found.node.address, found.hardware.memory_mib)
         replace_hardware(change, host.id, found.hardware)
-        change.fact(host.id, Fact.IMPORTED, f"{name} is a running member of the cluster, imported by {by}")
+        change.fact(host.id, Fact.IMPORTED, f"{name} is a running node of the cluster, imported by {by}")
 
     def _register(self, change: Change, found: Found, name: str, server_type: str, by: str) -> Host:
         """A rebuild takes its system disk and its address, whatever the server type has for new machines."""

@@ -68,7 +68,7 @@ async def _confirm_empty(context: Context) -> str:
     return message
 
 
-WAIT_FOR_TURN = Step(name="wait_for_turn", title="Wait for other members", do=_wait_for_turn)
+WAIT_FOR_TURN = Step(name="wait_for_turn", title="Wait for other nodes", do=_wait_for_turn)
 MOVE_RUNNING_GUESTS = evolve(guests.MOVE_GUESTS, title="Move its running guests away")
 HOLD_CEPH = Step(
     name=WAITS_FOR_CEPH,

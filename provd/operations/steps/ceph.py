@@ -52,7 +52,7 @@ async def _end_noout(context: Context) -> None:
     try:
         await context.services.admin.run(ceph.end_noout_command(context.node))
     except ClusterFailed as exc:
-        message = f"run `ceph osd unset-group noout {context.node}` on a member: {exc}"
+        message = f"run `ceph osd unset-group noout {context.node}` on a node: {exc}"
         raise context.incomplete(Event.CLUSTER_UNDO, message) from exc
     await context.report(
         Event.CLUSTER_UNDO, f"Ceph replaces the data of {context.node} if its OSDs stay away"

@@ -79,7 +79,7 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
     if replacement.revival is None:
         leftovers.put(db, context.host_id, RENEW_KEY.name, "Its old system still has the corosync key.")
         leftovers.put(
-            db, context.host_id, REVOKE_KEYS.name, "The SSH key of its old system still opens all members."
+            db, context.host_id, REVOKE_KEYS.name, "The SSH key of its old system still opens all nodes."
         )
     if safeguards.of(db, context.operation.id).ceph:
         leftovers.put(db, context.host_id, START_CEPH.name, "Its Ceph services are not running.")
@@ -186,7 +186,7 @@ async def _renew_key(context: Context) -> str:
         raise CannotInstall(obstacle)
     if offline := ", ".join(cluster.without_node(context.node).offline):
         await context.owe(
-            SHARE_KEY.name, f"These members were offline and need the new corosync key: {offline}."
+            SHARE_KEY.name, f"These nodes were offline and need the new corosync key: {offline}."
         )
     online = [node.name for node in cluster.nodes if node.online]
     await renew_key(admin, online, partial(_runs_again, context))
@@ -258,7 +258,7 @@ async def _forget_ceph(context: Context) -> str:
 
 async def _share_key(context: Context) -> str:
     if not context.owes(SHARE_KEY.name):
-        return "all members were online"
+        return "all nodes were online"
     admin, problems = context.services.admin, []
     offline = (await admin.cluster(context.password)).without_node(context.node).offline
     for name in offline:
@@ -269,7 +269,7 @@ async def _share_key(context: Context) -> str:
         except ClusterFailed as exc:
             problems.append(str(exc))
     if problems:
-        message = f"start these members, then repair {context.node}: {'; '.join(problems)}"
+        message = f"start these nodes, then repair {context.node}: {'; '.join(problems)}"
         raise context.incomplete(Event.CLUSTER_KEY_MISSED, message)
     return ", ".join(offline)
 
@@ -317,7 +317,7 @@ CONFIRM_DEAD = Step(
 RENEW_KEY = Step(
     name="renew_key", title="Give the cluster a new corosync key", do=_renew_key, on_cancel=_on_cancel
 )
-REMOVE_DEAD = Step(name="remove_dead", title="Remove the dead member", do=_remove)
+REMOVE_DEAD = Step(name="remove_dead", title="Remove the dead node", do=_remove)
 REVOKE_KEYS = Step(name="revoke_keys", title="Revoke the keys of the old system", do=_revoke_keys)
 FORGET_CEPH = Step(
     name="forget_ceph",
@@ -325,4 +325,4 @@ FORGET_CEPH = Step(
     do=_forget_ceph,
     when=lambda it: it.options.safeguards.ceph,
 )
-SHARE_KEY = Step(name="share_key", title="Give the key to members that were offline", do=_share_key)
+SHARE_KEY = Step(name="share_key", title="Give the key to nodes that were offline", do=_share_key)

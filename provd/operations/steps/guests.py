@@ -28,7 +28,7 @@ async def _start_maintenance(context: Context) -> None:
     if not context.owes(END_MAINTENANCE.name):
         services = await context.services.admin.services_on(context.node, context.password)
         moving = ", ".join(service.sid for service in services if not service.stays)
-        effect = f", so HA keeps {moving} on other members" if moving else ""
+        effect = f", so HA keeps {moving} on other nodes" if moving else ""
         await context.owe(END_MAINTENANCE.name, f"It is in HA maintenance{effect}.")
     await context.services.leave.drain(context)
 
@@ -71,7 +71,7 @@ async def _end_maintenance_and_wait(context: Context) -> str:
     if not (away := await migration.wait_for_ha(context, expected)):
         return ""
     names = ", ".join(map(str, sorted(away)))
-    message = f"HA leaves these guests on other members, for example because of a rule: {names}"
+    message = f"HA leaves these guests on other nodes, for example because of a rule: {names}"
     await context.report(Event.GUEST_STAYS, message, Level.WARNING)
     return message
 
@@ -85,7 +85,7 @@ async def _undo_maintenance(context: Context) -> None:
 
 def _maintenance_on_cancel(context: Context) -> Iterator[str]:
     if context.has_left:
-        yield f"{context.node} stays in HA maintenance, and its services stay on other members."
+        yield f"{context.node} stays in HA maintenance, and its services stay on other nodes."
     else:
         yield f"provd ends the HA maintenance of {context.node}: HA may move services back to it."
 

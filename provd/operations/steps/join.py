@@ -133,7 +133,7 @@ def join_deadline(context: Context) -> Iterator[None]:
 async def _undo(context: Context) -> str:
     hostname, left = context.operation.hostname, []
     if context.has_done(JOIN.name):
-        return f"{hostname} has joined, and stays a member of the cluster"
+        return f"{hostname} has joined, and stays in the cluster"
     if problem := await run_once(context, commands.undo_command()):
         left.append(
             f"the join could not be undone on {hostname}, which may still have the cluster's key in "
@@ -160,11 +160,11 @@ async def run_once(context: Context, command: str) -> str:
 def _on_cancel(context: Context) -> Iterator[str]:
     host = context.operation.hostname
     if context.has_done(JOIN.name):
-        yield f"{host} stays a member of the cluster."
+        yield f"{host} stays in the cluster."
     elif context.revival is not None:
         yield f"{_MAY_HAVE_CLUSTER.format(host=host)}."
     elif context.membership.keep_entry:
-        yield f"The cluster keeps the entry of {context.node} as an offline member."
+        yield f"The cluster keeps the entry of {context.node} as an offline node."
     else:
         yield f"provd removes {host} from the cluster again. If that is impossible, the log has the commands."
 

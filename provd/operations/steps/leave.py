@@ -30,7 +30,7 @@ async def _release(
 
     def released(change: Change) -> None:
         departures.set_stage(change.db, context.operation.id, Stage.RELEASED)
-        message = f"the other members have quorum without {context.node}: it can leave"
+        message = f"the other nodes have quorum without {context.node}: it can leave"
         change.note(context.activity(Event.CLUSTER_RELEASED, message))
         begin(change)
 
@@ -51,13 +51,13 @@ def _on_cancel(context: Context) -> Iterator[str]:
     if departure is None or departure.stage is Stage.ASKED or context.host.state is State.JOINING:
         return
     if departure.stage is Stage.LEFT:
-        kept = f"The cluster keeps the entry of {node} as an offline member."
+        kept = f"The cluster keeps the entry of {node} as an offline node."
         yield kept if departure.keep_entry else f"{node} has left the cluster and stays removed."
         return
     if not departure.keep_entry:
         yield f"{node} may have left the cluster already: see the log."
     if departure.keep_entry or context.services.admin.key is None:
-        yield f"If the cluster still lists {node}, its old system is a member again when it boots."
+        yield f"If the cluster still lists {node}, its old system is in the cluster again when it boots."
     else:
         yield f"If the cluster still lists {node}, provd restarts its cluster services."
 

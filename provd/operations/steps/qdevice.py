@@ -18,7 +18,7 @@ async def plan_connection(context: Context) -> None:
             return
     await context.include(CONNECT_QDEVICE.name)
     await context.owe(
-        CONNECT_QDEVICE.name, "It does not get the vote of the QDevice, so no other member may fail."
+        CONNECT_QDEVICE.name, "It does not get the vote of the QDevice, so no other node may fail."
     )
 
 
@@ -26,7 +26,7 @@ async def _export(context: Context) -> str:
     try:
         return (await context.services.admin.run(qdevice.export_command(), avoid=context.node)).stdout
     except ClusterFailed as exc:
-        raise ProfileFailed(f"its certificate could not be copied from another member: {exc}") from exc
+        raise ProfileFailed(f"its certificate could not be copied from another node: {exc}") from exc
 
 
 async def _connect(context: Context) -> str:

@@ -57,7 +57,7 @@ class Plan:
 
 async def _match(context: Context) -> str:
     if context.services.access.creates(context.host):
-        return "it is the first member"
+        return "it is the first node"
     context = await context.with_password()
     try:
         return await _catch_up(context)
@@ -91,7 +91,7 @@ async def _catch_up(context: Context) -> str:
     if behind := lags(own.versions, wanted):
         obstacles = [*await _holds_and_pins(context, own, behind), *obstacles]
         raise context.incomplete(Event.UPDATE_NOTE, _stays_behind(context.node, behind, obstacles))
-    result = "it is not behind the other members"
+    result = "it is not behind the other nodes"
     if has_begun:
         result = f"updated to pve-manager {own.versions['pve-manager']}"
     return f"{result}, but was not compared with {', '.join(unread)}" if unread else result
@@ -135,7 +135,7 @@ async def _read_wanted(context: Context) -> tuple[Versions, list[str]]:
             unread[node.name] = str(exc)
     reasons = "; ".join(f"{name}: {why}" for name, why in unread.items())
     if not found:
-        raise ClusterFailed(reasons or "it has no other member")
+        raise ClusterFailed(reasons or "it has no other node")
     if unread:
         message = f"provd could not compare the packages with those of {reasons}"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
@@ -242,7 +242,7 @@ async def _holds_and_pins(context: Context, own: Installed, behind: Sequence[Lag
 def _stays_behind(node: str, behind: Sequence[Lag], obstacles: Sequence[str]) -> str:
     first = sorted(behind, key=lambda it: it.name not in ("pve-manager", *RUN_MACHINES))[:MOST_NAMED]
     more = f" and {len(behind) - len(first)} more" if len(behind) > len(first) else ""
-    why = " ".join(obstacles) or "apt finds nothing newer. Give it the repositories of the other members."
+    why = " ".join(obstacles) or "apt finds nothing newer. Give it the repositories of the other nodes."
     return (
         f"{node} has older packages than the cluster: {', '.join(map(str, first))}{more}. {why} "
         "Then repair the host"

@@ -61,7 +61,7 @@ def packages(facts: Facts) -> Check | None:
         return impossible(
             name,
             f"{facts.name} runs Ceph {release}, but Proxmox VE {facts.image} offers only {listed(offered)}.",
-            advice="Upgrade Ceph first, or install the release of Proxmox VE that the member has now.",
+            advice="Upgrade Ceph first, or install the release of Proxmox VE that the node has now.",
         )
     return ok(name, f"Proxmox VE {facts.image} offers Ceph {release}.")
 

@@ -15,11 +15,11 @@ def reached(facts: Facts) -> Check:
         case None if facts.still_member:
             return impossible(
                 "cluster",
-                f"{facts.name} is a cluster member, but is configured as a standalone host.",
+                f"{facts.name} is in the cluster, but is configured as a standalone host.",
                 advice=f"Remove it from there first: `provd host remove {facts.name} --cluster remove`.",
             )
         case None if facts.new_cluster:
-            return ok("cluster", f"{facts.name} will be a member of the new cluster {facts.new_cluster}.")
+            return ok("cluster", f"{facts.name} will be in the new cluster {facts.new_cluster}.")
         case None:
             return ok("cluster", f"{facts.name} does not join a cluster.")
         case str(reason):
@@ -41,13 +41,13 @@ def reached(facts: Facts) -> Check:
             "Run `pvecm create NAME` there, or remove proxmox.existing_node.",
         )
     online = sum(node.online for node in survey.cluster.nodes)
-    evidence = f"checked via {survey.asked}; {online} of {len(survey.cluster.nodes)} members online"
+    evidence = f"checked via {survey.asked}; {online} of {len(survey.cluster.nodes)} nodes online"
     if facts.is_this_host(survey.asked.partition(" ")[0]) and len(survey.cluster.nodes) > 1:
         return blocked(
             "cluster",
             f"Only {facts.name} itself responds, and a node cannot remove itself from its cluster.",
             evidence,
-            "Make the API of another member reachable (port 8006).",
+            "Make the API of another node reachable (port 8006).",
         )
     return ok("cluster", f"The cluster {survey.cluster.name} responds.", evidence)
 
@@ -72,7 +72,7 @@ def credentials(facts: Facts) -> Check | None:
         return ok("credentials", "provd has all credentials that it needs.", evidence)
     return warning(
         "credentials",
-        "Without an SSH key, provd cannot put the member into HA maintenance, restart it, or clean up under "
+        "Without an SSH key, provd cannot put the node into HA maintenance, restart it, or clean up under "
         "/etc/pve. Restart it into its network boot manually.",
         evidence,
         "Create a key, add its public key to /etc/pve/priv/authorized_keys, and set "
@@ -125,7 +125,7 @@ def release(facts: Facts) -> Check | None:
         return warning("release", "The release to be installed is unknown.", evidence)
     new, majors = version_of(facts.image)[0], {_major(version) for version in others.values()}
     if "releases" in facts.survey.unseen or 0 in majors:
-        sentence = f"Not all members report their release, so Proxmox VE {facts.image} was not compared."
+        sentence = f"Not all nodes report their release, so Proxmox VE {facts.image} was not compared."
         return warning("release", sentence, evidence)
     if new < min(majors):
         age = "older"
@@ -134,13 +134,13 @@ def release(facts: Facts) -> Check | None:
     else:
         return ok(
             "release",
-            f"Proxmox VE {facts.image} has the major release of the other members. If its packages are "
+            f"Proxmox VE {facts.image} has the major release of the other nodes. If its packages are "
             "older than theirs, provd updates the new system before it joins.",
             evidence,
         )
     return warning(
         "release",
-        f"Proxmox VE {facts.image} is {age} than all other members. Migration may only work in one "
+        f"Proxmox VE {facts.image} is {age} than all other nodes. Migration may only work in one "
         "direction.",
         evidence,
         f"Import an image of Proxmox VE {max(majors)} and make it the default.",

@@ -19,10 +19,10 @@ def name(facts: Facts) -> Check:
     if machine.has(facts.host.mac) or (machine.links and member.online):
         cards = f"network cards: {listed([str(link.mac) for link in machine.links])}"
         if machine.has(facts.host.mac):
-            return ok("name", f"The cluster member {member.name} is this host.", f"{listed_as}, {cards}")
+            return ok("name", f"The node {member.name} is this host.", f"{listed_as}, {cards}")
         return blocked(
             "name",
-            f"The cluster member {member.name} has no network card with the MAC address {facts.host.mac}. "
+            f"The node {member.name} has no network card with the MAC address {facts.host.mac}. "
             f"The rebuild would remove {member.name} from the cluster and erase another machine.",
             cards,
             "Correct the MAC address or the name of this host.",
@@ -30,19 +30,19 @@ def name(facts: Facts) -> Check:
     own = {str(address) for address in (facts.host.ip, *facts.wanted_addresses) if address is not None}
     theirs = {str(member.address), *member.links.values()}
     if own & theirs:
-        return ok("name", f"The cluster member {member.name} is this host.", listed_as)
+        return ok("name", f"The node {member.name} is this host.", listed_as)
     state = "online" if member.online else "offline"
     if facts.host.ip is not None and member.online:
         return unknown(
             "name",
-            f"The cluster member {member.name} may be another machine: it is online at "
+            f"The node {member.name} may be another machine: it is online at "
             f"{member.address or 'an unknown address'}, but {facts.name} was last seen at {facts.host.ip}.",
             listed_as,
             "If it is another machine, register this host under another name.",
         )
     return warning(
         "name",
-        f"provd cannot verify that the {state} cluster member {member.name} is this host. The rebuild "
+        f"provd cannot verify that the {state} cluster node {member.name} is this host. The rebuild "
         "replaces it.",
         listed_as,
         f"Verify that {facts.host.mac} is a network card of that machine.",
@@ -58,8 +58,8 @@ def address(facts: Facts) -> Check:
     }
     wanted = [str(one) for one in facts.wanted_addresses]
     compared = len(used) + sum(len(one.addresses) for one in facts.others)
-    evidence = f"compared with {compared} addresses of members and hosts"
-    if taken := [f"{one} is the address of member {used[one]}" for one in wanted if one in used]:
+    evidence = f"compared with {compared} addresses of nodes and hosts"
+    if taken := [f"{one} is the address of node {used[one]}" for one in wanted if one in used]:
         return impossible(
             "address",
             f"{listed(taken)}. A duplicate address can stop the whole cluster.",

@@ -13,7 +13,7 @@ def machine(facts: Facts) -> Check | None:
     if check is None and facts.survey is None and isinstance(facts.lookup.survey, str):
         return unknown(
             NAME,
-            f"provd could not read whether {facts.name} is a cluster member.",
+            f"provd could not read whether {facts.name} is in the cluster.",
             facts.lookup.survey,
             "Run `provd cluster check`. provd needs the root password or an API token.",
         )
@@ -34,13 +34,13 @@ def other_member(name: str, lookup: Lookup) -> Check | None:
     if survey.cluster is None:
         return None
     if not lookup.unread or (found is not None and found.certain):
-        return ok(NAME, f"No cluster member with another name is the machine of {name}.")
+        return ok(NAME, f"No cluster node with another name is the machine of {name}.")
     result = unknown if any(_is_in_use(survey, one) for one in lookup.unread) else warning
     return result(
         NAME,
-        f"provd could not read the network cards of {listed(lookup.unread)}, so {name} may be a member.",
+        f"provd could not read the network cards of {listed(lookup.unread)}, so {name} may be in the cluster.",
         "; ".join(f"{member}: {reason}" for member, reason in lookup.unread.items()),
-        "Let provd read each member once while it runs, or make sure that this is another machine.",
+        "Let provd read each node once while it runs, or make sure that this is another machine.",
     )
 
 

@@ -204,7 +204,7 @@ def links(facts: Facts) -> Check | None:
             "links",
             "provd could not resolve the host names in corosync.conf, which the new system needs.",
             names,
-            "Add them to /etc/hosts on all members, or replace them with addresses.",
+            "Add them to /etc/hosts on all nodes, or replace them with addresses.",
         )
     if not any(node.links for node in facts.rest.nodes):
         return unknown("links", "provd could not read the corosync links of the cluster.")

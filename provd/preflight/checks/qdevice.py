@@ -4,7 +4,7 @@ from provd.domain.checks import Check, blocked, ok, warning
 from provd.domain.cluster.untested import Untested
 from provd.preflight.facts import Facts
 
-SET_UP_AGAIN = "run `pvecm qdevice remove` on a member first, and `pvecm qdevice setup` afterwards"
+SET_UP_AGAIN = "run `pvecm qdevice remove` on a node first, and `pvecm qdevice setup` afterwards"
 
 
 def has_qdevice(facts: Facts) -> bool:
@@ -21,11 +21,11 @@ def qdevice(facts: Facts) -> Check | None:
         message = f"provd needs its SSH key to connect {facts.name} to the QDevice."
         return blocked("qdevice", message, votes, f"Set credentials.cluster_ssh_key_file, or {SET_UP_AGAIN}.")
     if facts.member is None and facts.restoration.plan is None and len(cluster.nodes) % 2 == 0:
-        message = f"With {facts.name}, the cluster has an odd number of members and needs no QDevice."
-        return blocked("qdevice", message, votes, "Run `pvecm qdevice remove` on a member first.")
+        message = f"With {facts.name}, the cluster has an odd number of nodes and needs no QDevice."
+        return blocked("qdevice", message, votes, "Run `pvecm qdevice remove` on a node first.")
     message = (
         f"The QDevice must stay online until {facts.name} has joined. provd then connects the host to it."
     )
     if len(cluster.without_node(facts.name).nodes) > 1:
-        return facts.untested(Untested.QDEVICE, f"{message} This was only tested with two members.", votes)
+        return facts.untested(Untested.QDEVICE, f"{message} This was only tested with two nodes.", votes)
     return warning("qdevice", message, votes)

@@ -69,9 +69,9 @@ def access(facts: ReplacementFacts) -> Check | None:
         return impossible("member", f"{facts.name} is not in a cluster.", advice="Rebuild it instead.")
     if facts.cluster is None and facts.last_node is None:
         message = "The cluster does not respond, and provd has no saved configuration of it with this node."
-        return impossible("member", message, advice="Start a member, and run `provd cluster check`.")
+        return impossible("member", message, advice="Start a node, and run `provd cluster check`.")
     if facts.member is None and facts.snapshot is None:
-        return impossible("member", f"{facts.name} has never been a member.", advice="Rebuild it instead.")
+        return impossible("member", f"{facts.name} has never been in the cluster.", advice="Rebuild it instead.")
     if not facts.newcomer.credentials.ssh_key:
         message = "provd needs its own SSH key to give the cluster a new corosync key."
         return impossible("member", message, advice="Set credentials.cluster_ssh_key_file.")
@@ -128,7 +128,7 @@ def new_key(facts: ReplacementFacts) -> Check | None:
     ):
         return blocked(
             "corosync key",
-            f"These members are offline, and would miss the new corosync key: {offline}.",
+            f"These nodes are offline, and would miss the new corosync key: {offline}.",
             advice=f"Start them first. Otherwise they stay out of the cluster until you repair {facts.name}.",
         )
     if facts.cluster.qdevice_votes:
@@ -138,7 +138,7 @@ def new_key(facts: ReplacementFacts) -> Check | None:
             "for its vote.",
             advice="Erase its system disk before it is connected to the network again.",
         )
-    return ok("corosync key", "All members get a new corosync key, so that the old system stays out.")
+    return ok("corosync key", "All nodes get a new corosync key, so that the old system stays out.")
 
 
 def snapshot(facts: ReplacementFacts) -> Check:

@@ -202,7 +202,7 @@ class FateReader:
     async def _with_replica(self, guest: StoredGuest, found: GuestRemains) -> GuestRemains:
         """A job shows its new direction only some time after its guest has moved, so all members count."""
         if self.view.jobs is None:
-            return evolve(found, unsearched=["other members"])
+            return evolve(found, unsearched=["other nodes"])
         targets = {job.target for job in self.view.jobs_of(guest.vmid)}
         nodes = [one for one in self.view.online if targets and one != guest.node]
         answers = await each(lambda node: self.witnesses.ask([node], remains.read_replicas), nodes)

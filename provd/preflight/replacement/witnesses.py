@@ -100,7 +100,7 @@ class Witnesses:
         return cast("T | NoAnswer", self._answers[key])
 
     async def _first(self, nodes: Sequence[str], read: Callable[[Run], Awaitable[T]]) -> T | NoAnswer:
-        reason = "no running member has it"
+        reason = "no running node has it"
         for node in nodes:
             try:
                 with trio.fail_after(ANSWER_SECONDS):

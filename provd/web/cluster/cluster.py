@@ -99,7 +99,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def forget_created_cluster(
         *, name: Annotated[str | None, "Required if the cluster exists already."] = None
     ) -> None:
-        """Forget the cluster that provd created, or was to create. Its members keep running.
+        """Forget the cluster that provd created, or was to create. Its nodes keep running.
 
         provd's API token and SSH key stay in the cluster. A connected cluster needs the role `admin`.
         """
@@ -111,7 +111,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @routes.delete("/api/cluster/members/<name>")
     @endpoint
     async def forget_member(name: str) -> None:
-        """Forget a member and its SSH host key, after someone reinstalled it without provd."""
+        """Forget a node and its SSH host key, after someone reinstalled it without provd."""
         await parts.cluster_connection.forget(name)
 
     def candidates(db: Db) -> list[HostView]:

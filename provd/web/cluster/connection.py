@@ -67,14 +67,14 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.post("/connection/fingerprint")
     @endpoint
     async def read_member_fingerprint(body: AddressRequest) -> FingerprintView:
-        """Read the fingerprint of a member's certificate, so that you can compare it before you connect."""
+        """Read the fingerprint of a node's certificate, so that you can compare it before you connect."""
         address, fingerprint = await parts.cluster_connector.find(body.address)
         return {"address": str(address), "fingerprint": fingerprint}
 
     @routes.post("/connection")
     @endpoint
     async def connect_cluster(body: ConnectRequest) -> Created[ImportView]:
-        """Give provd its own API token and SSH key in an existing cluster, and import the members."""
+        """Give provd its own API token and SSH key in an existing cluster, and import the nodes."""
         search = parts.recovery.search
         async with parts.cluster_connector.log_in(body) as login:
             await search.offer_without_quorum(login)
@@ -95,7 +95,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def disconnect_cluster(
         *, force: Annotated[bool, "Also if provd cannot remove its token and key."] = False
     ) -> DisconnectedView:
-        """Remove provd's API token and SSH key from the cluster, and forget it. Its members keep running."""
+        """Remove provd's API token and SSH key from the cluster, and forget it. Its nodes keep running."""
         copies = parts.recovery.copies.remains()
         left = await parts.cluster_connector.disconnect(g.actor, force=force)
         parts.cluster_monitor.last = None
@@ -104,7 +104,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.post("/import")
     @endpoint
     async def import_members(body: MembersRequest) -> ImportView:
-        """Make the members of the cluster ready hosts. Nothing is changed on them."""
+        """Make the nodes of the cluster ready hosts. Nothing is changed on them."""
         return import_view(parts, await parts.member_importer.run(body.server_type, g.actor))
 
     return routes

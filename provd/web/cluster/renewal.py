@@ -74,7 +74,7 @@ def blueprint(parts: Parts) -> Blueprint:
         *,
         dry_run: Annotated[bool, "Only check whether the hosts can be rebuilt."] = False,
     ) -> Accepted[RenewalStatus] | CheckedHosts | Response:
-        """Rebuild members of the cluster, one at a time. Erases their disks."""
+        """Rebuild nodes of the cluster, one at a time. Erases their disks."""
         if dry_run:
             found = await renewer.check(body)
             names = {report.hostname.lower() for report, _ in found}

@@ -103,19 +103,19 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.get("/hosts/<id:host_id>/updates")
     @endpoint
     async def show_host_updates(host_id: HostId) -> PendingView:
-        """Show the pending updates of a member as of the last check, and whether a restart is due."""
+        """Show the pending updates of a node as of the last check, and whether a restart is due."""
         return pending_view(parts, parts.fleet.host(host_id))
 
     @api.get("/cluster/updates")
     @endpoint
     async def list_updates() -> PendingList:
-        """List the pending updates of all registered members as of the last check."""
+        """List the pending updates of all registered nodes as of the last check."""
         return {"hosts": pending_views(parts)}
 
     @api.post("/cluster/updates")
     @endpoint
     async def check_updates() -> PendingList:
-        """Let all registered members download their package lists now. Installs nothing."""
+        """Let all registered nodes download their package lists now. Installs nothing."""
         await parts.cluster_connection.member()  # This finds the members.
         await pending.ask_all(pending.members())
         return {"hosts": pending_views(parts)}
@@ -125,7 +125,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def update_host(
         host_id: HostId, body: UpdateRequest, *, dry_run: DryRun = False
     ) -> Accepted[OperationView] | MemberCheckView | Response:
-        """Install the updates of a member. If they need a restart, its guests move away and back.
+        """Install the updates of a node. If they need a restart, its guests move away and back.
 
         An update that is blocked gets status 409 with the blocking `checks`.
         """
@@ -138,7 +138,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def update_cluster(
         body: ClusterUpdateRequest, *, dry_run: DryRun = False
     ) -> Accepted[RenewalStatus] | MemberCheckList | Response:
-        """Update members one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
+        """Update nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
         if dry_run:
             return await check_each(body, Kind.UPDATE)
         await parts.cluster_renewer.start(body, g.actor, Kind.UPDATE)
@@ -149,7 +149,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def restart_host(
         host_id: HostId, body: RestartRequest, *, dry_run: DryRun = False
     ) -> Accepted[OperationView] | MemberCheckView | Response:
-        """Restart a member as an update would: its guests move away and back.
+        """Restart a node as an update would: its guests move away and back.
 
         A restart that is blocked gets status 409 with the blocking `checks`.
         """
@@ -163,7 +163,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def restart_cluster(
         body: ClusterRestartRequest, *, dry_run: DryRun = False
     ) -> Accepted[RenewalStatus] | MemberCheckList | Response:
-        """Restart members one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
+        """Restart nodes one at a time. `/api/cluster/renewal` shows, pauses, resumes and ends it."""
         if dry_run:
             return await check_each(body, Kind.RESTART)
         await parts.cluster_renewer.start(body, g.actor, Kind.RESTART)
@@ -174,7 +174,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def start_maintenance(
         host_id: HostId, body: MaintenanceRequest, *, dry_run: DryRun = False
     ) -> Accepted[OperationView] | MemberCheckView | Response:
-        """Move the guests of a member away, so that you can switch it off."""
+        """Move the guests of a node away, so that you can switch it off."""
         if not dry_run:
             return _started(await starter.start_maintenance(host_id, g.actor, body))
         report = (await starter.checks.start_maintenance(host_id, restart_guests=body.restart_guests)).report
@@ -183,7 +183,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.delete("/hosts/<id:host_id>/maintenance")
     @endpoint
     async def end_maintenance(host_id: HostId) -> Accepted[OperationView]:
-        """Verify a member that is in maintenance, and bring its guests back."""
+        """Verify a node that is in maintenance, and bring its guests back."""
         return _started(await starter.end_maintenance(host_id, g.actor))
 
     return api

@@ -129,7 +129,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.get("/hosts/<id:host_id>/present-options")
     @endpoint
     async def show_present_options(host_id: HostId) -> PresentView:
-        """Read the settings of a running cluster member, as options for the host.
+        """Read the settings of a running cluster node, as options for the host.
 
         Nothing is stored. With these options, a rebuild restores the settings.
         """
@@ -201,7 +201,7 @@ def blueprint(parts: Parts) -> Blueprint:
         *,
         cluster: Annotated[
             Removal | None,
-            "Required for cluster members. `remove`: also from cluster and inventory.",
+            "Required for cluster nodes. `remove`: also from cluster and inventory.",
         ] = None,
         wipe: Annotated[
             str | None, "The name of the host, to also erase all its disks. Needs `cluster=remove`."
@@ -222,7 +222,7 @@ def blueprint(parts: Parts) -> Blueprint:
             raise Invalid("needs cluster=remove. To erase the disks of another host, start a wipe", "wipe")
         if cluster is None and await parts.decommission_starter.is_member(host):
             raise Conflict(
-                f"{host.hostname} is a cluster member: set cluster=remove to also remove it from the "
+                f"{host.hostname} is in the cluster: set cluster=remove to also remove it from the "
                 "cluster and the inventory, or cluster=keep to remove it from provd only"
             )
         await parts.host_registry.remove(host.id, g.actor)
@@ -247,13 +247,13 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.post("/hosts/<id:host_id>/apply-profile")
     @endpoint
     async def apply_profile(host_id: HostId) -> Accepted[OperationView]:
-        """Apply the profile of a running cluster member again. Changes only what differs."""
+        """Apply the profile of a running cluster node again. Changes only what differs."""
         return _started(await parts.operations.start(host_id, Kind.PROFILE, g.actor))
 
     @api.post("/hosts/<id:host_id>/repair")
     @endpoint
     async def repair_host(host_id: HostId) -> Accepted[OperationView]:
-        """Resolve the leftovers of a running member: repeat failed steps, and bring its guests back."""
+        """Resolve the leftovers of a running node: repeat failed steps, and bring its guests back."""
         return _started(await parts.operations.start(host_id, Kind.REPAIR, g.actor))
 
     @api.post("/hosts/<id:host_id>/rebuild")

@@ -18,7 +18,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def edit_host(host_id: HostId, body: HostEdit) -> HostView:
         """Change the name, MAC address, type, address or disks of an idle host.
 
-        Nothing changes on the machine before its next rebuild. A cluster member cannot be renamed.
+        Nothing changes on the machine before its next rebuild. A cluster node cannot be renamed.
         """
         editor = HostEditor(
             config=parts.config,

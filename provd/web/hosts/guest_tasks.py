@@ -90,13 +90,13 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
     @api.get("/hosts/<id:host_id>/guests")
     @endpoint
     async def list_guest_tasks(host_id: HostId) -> GuestTaskList:
-        """List the guests of a dead or replaced member that need attention, as of their last check."""
+        """List the guests of a dead or replaced node that need attention, as of their last check."""
         return guest_tasks_view(parts, parts.fleet.host(host_id))
 
     @api.post("/hosts/<id:host_id>/guests/check")
     @endpoint
     async def check_guest_tasks(
-        host_id: HostId, *, listed_only: Annotated[bool, "Add no guests of an offline member."] = False
+        host_id: HostId, *, listed_only: Annotated[bool, "Add no guests of an offline node."] = False
     ) -> GuestTaskList:
         """Look at the cluster again. Guests that run or were deleted leave the list."""
         await tasks().refresh(host_id, adds=not listed_only)

@@ -183,7 +183,7 @@ def blueprint(parts: Parts) -> Blueprint:
             bool, "Only check, and show the proposed cards and the fate of each guest."
         ] = False,
     ) -> Accepted[OperationView] | ReplacementView | Response:
-        """Replace a dead cluster member with a new disk or another machine, from its snapshot.
+        """Replace a dead cluster node with a new disk or another machine, from its snapshot.
 
         A replacement that is blocked gets status 409 with the blocking `checks`.
         """

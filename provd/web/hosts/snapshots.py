@@ -78,13 +78,13 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.get("/hosts/<id:host_id>/snapshots")
     @endpoint
     async def list_snapshots(host_id: HostId) -> SavedSnapshotList:
-        """List the snapshots from which a dead member can be replaced."""
+        """List the snapshots from which a dead node can be replaced."""
         return snapshots_view(parts, parts.fleet.host(host_id))
 
     @api.post("/hosts/<id:host_id>/snapshots")
     @endpoint
     async def take_snapshot(host_id: HostId) -> SavedSnapshotList:
-        """Take a snapshot of a running member now. It is stored if it differs from the last one."""
+        """Take a snapshot of a running node now. It is stored if it differs from the last one."""
         await parts.snapshots.take(host_id)
         view = snapshots_view(parts, parts.fleet.host(host_id))
         if view["error"]:

@@ -49,7 +49,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.get("/hosts/<id:host_id>/leftovers")
     @endpoint
     async def list_leftovers(host_id: HostId) -> LeftoverList:
-        """List what operations have left behind: guests on other members, HA maintenance, failed steps."""
+        """List what operations have left behind: guests on other nodes, HA maintenance, failed steps."""
         return leftovers_view(parts, parts.fleet.host(host_id))
 
     @api.delete("/hosts/<id:host_id>/leftovers/<step>")

@@ -126,7 +126,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def wipe_host(host_id: HostId, body: WipeRequest) -> Accepted[OperationView]:
         """Erase the disks of a host, and keep a certificate.
 
-        The machine boots a live system from the network. Cluster members have to leave their cluster first. A
+        The machine boots a live system from the network. Cluster nodes have to leave their cluster first. A
         wipe that is blocked gets status 409 with the blocking `checks`.
         """
         await check_password(parts, host_id, body.cluster_password)

@@ -102,7 +102,7 @@ def _of_provd(sources: Sources, db: Db | Missing) -> Iterator[Section]:
     yield section("Versions", programs)
     yield section("Boot loaders", lambda: versions.loaders(need(sources.config)))
     yield section("Images", lambda: versions.installer_images(need(db)))
-    yield section("Cluster members", lambda: versions.members(need(db), survey))
+    yield section("Cluster nodes", lambda: versions.members(need(db), survey))
     yield section("Doctor", lambda: _checks(need(sources.doctor)))
 
 

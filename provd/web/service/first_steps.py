@@ -39,7 +39,7 @@ STEPS: Mapping[FirstStep, tuple[str, str]] = {
 }
 OPTIONAL = (FirstStep.CLUSTER, FirstStep.SELFTEST)
 
-IMPORT = ("Import the members of your cluster", "provd cluster import")
+IMPORT = ("Import the nodes of your cluster", "provd cluster import")
 """In place of the connection, if the configuration names a cluster."""
 
 CHECKS: Mapping[FirstStep, str] = {

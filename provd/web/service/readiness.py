@@ -151,7 +151,7 @@ def secure_boot(parts: Parts) -> Check:
         return ok("Secure Boot", f"{sentence} GRUB loads the installer slowly: {slow}." if slow else sentence)
     return ok(
         "Secure Boot",
-        "Must be disabled on hosts: neither the default image nor a cluster member has shim and a network "
+        "Must be disabled on hosts: neither the default image nor a cluster node has shim and a network "
         "GRUB. Add both to pxe.loader_dir.",
     )
 
@@ -201,7 +201,7 @@ def cluster(parts: Parts) -> Check:
     if seen is None:
         return unknown("Cluster", f"{node} has not been checked yet.", advice="Check it on the page Cluster.")
     quorum = "quorate" if seen.quorate else "no quorum"
-    return ok("Cluster", f"{seen.name}: {len(seen.nodes)} members, {quorum}.")
+    return ok("Cluster", f"{seen.name}: {len(seen.nodes)} nodes, {quorum}.")
 
 
 def inventory(parts: Parts) -> Check:

@@ -18,7 +18,7 @@ from provd.web.http.tls import https_context
 def what_runs(parts: Parts) -> str:
     """What the settings wait for, such as `the end of rebuild 7 of pve3`. Empty: nothing."""
     if (renewal := parts.store.read(renewals.latest)) is not None and renewal.active:
-        return f"the end of the {renewal.kind} of the cluster's members"
+        return f"the end of the {renewal.kind} of the cluster's nodes"
     for operation in parts.store.read(operations.active):
         return f"the end of {operation.kind} {operation.id} of {operation.hostname}"
     if any(job.state is JobState.RUNNING for job in parts.image_jobs.everything()):

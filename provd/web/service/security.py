@@ -44,7 +44,7 @@ def security_checks(config: Config) -> Iterator[Check]:
     yield new_machines(config)
     yield ok(
         "Cluster credentials",
-        "Hosts never get the cluster's root password or an SSH key: provd adds them through another member.",
+        "Hosts never get the cluster's root password or an SSH key: provd adds them through another node.",
     )
     yield ok(
         "Stored secrets",
@@ -64,9 +64,9 @@ def security_checks(config: Config) -> Iterator[Check]:
         advice="Close this network, as described below. Start rebuilds only when you are ready.",
     )
     yield warning(
-        "Cluster members",
-        "A host that joins the cluster is root on all its members, as with every Proxmox VE cluster.",
-        advice="If a host or its disk is stolen, replace /etc/corosync/authkey on all members.",
+        "Cluster nodes",
+        "A host that joins the cluster is root on all its nodes, as with every Proxmox VE cluster.",
+        advice="If a host or its disk is stolen, replace /etc/corosync/authkey on all nodes.",
     )
 
 

@@ -20,7 +20,7 @@ def start_anew(lab):
 
 def connect(page, world):
     open_page(page, "/cluster")
-    page.get_by_label("Address of any member").fill(CLUSTER_IP)
+    page.get_by_label("Address of any node").fill(CLUSTER_IP)
     page.get_by_role("button", name="Continue").click()
     page.get_by_label("Password of root@pam").fill(world.password)
     page.get_by_role("button", name="Connect", exact=True).click()

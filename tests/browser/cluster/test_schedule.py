@@ -26,7 +26,7 @@ def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
         page.locator("#schedule-window").fill("22:00-06:00")
         page.get_by_role("button", name="Save the schedule").click()
         expect(card).to_contain_text(
-            "The last Friday of each month, 22:00-06:00: members restart if needed, guests"
+            "The last Friday of each month, 22:00-06:00: nodes restart if needed, guests"
         )
 
         with closing(sqlite3.connect(lab.world.database)) as db, db:

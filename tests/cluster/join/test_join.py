@@ -225,7 +225,7 @@ async def test_what_a_failed_join_left_is_named(scene: Scene) -> None:
         await scene.join()
     assert await scene.cluster_join.remove_entry(scene.context) == (
         "the cluster lists pve50 and has no quorum: run `pvecm expected 1` and then `pvecm delnode pve50` "
-        "on another member"
+        "on another node"
     )
 
 
@@ -361,5 +361,5 @@ async def test_a_member_that_does_not_answer_is_reported(autojump_clock: MockClo
     await wait_for_certificate("pve5", member.compare, member.report)
     assert trio.current_time() < 15
     assert member.reported == [
-        "pve5 is a member, but its certificate could not be compared: pve5 does not answer"
+        "pve5 is in the cluster, but its certificate could not be compared: pve5 does not answer"
     ]

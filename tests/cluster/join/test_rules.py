@@ -211,7 +211,7 @@ def test_each_link_needs_an_address() -> None:
     [
         (cluster("a b"), "192.0.2.3", ""),
         (cluster("a b", "new"), "192.0.2.9", ""),  # another machine of that name
-        (cluster("a b", "new"), "192.0.2.3", "lists new: run `pvecm delnode new` on another member"),
+        (cluster("a b", "new"), "192.0.2.3", "lists new: run `pvecm delnode new` on another node"),
         (cluster("a b c new"), "192.0.2.4", "lists new: switch new off, then run `pvecm delnode new`"),
         (
             cluster("a new"),

@@ -97,7 +97,7 @@ async def test_reports_each_change_once(tmp_path: Path) -> None:
             state.nodes["pve3"].online = False
         for _ in range(2):
             await lab.look()
-        assert lab.told() == ["cluster member pve3 is offline"]
+        assert lab.told() == ["cluster node pve3 is offline"]
         with lab.cluster.edit() as state:
             state.faults.peer_no_quorum = True
         await lab.look()

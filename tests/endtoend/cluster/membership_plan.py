@@ -445,7 +445,7 @@ class Play:
         """The cluster has no temporary key, and no two nodes with the same ID or address."""
         keys = {line.split()[1] for (line,) in self._rows(PUBLIC_KEYS)}
         leaked = [line for line in self.world.cluster.authorized_keys() if keys & set(line.split())]
-        assert not leaked, f"root of every member: {leaked}"
+        assert not leaked, f"root of every node: {leaked}"
         nodes = self.world.cluster.read().nodes.values()
         assert len({node.nodeid for node in nodes}) == len(nodes), nodes
         addresses = [address for node in nodes for address in node.links.values()]

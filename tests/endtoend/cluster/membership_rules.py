@@ -155,4 +155,4 @@ def ready_hosts_are_members(play: Play) -> None:
         if state == "ready" or (was_member and not touched):
             assert online.get(hostname), f"{hostname} is {state}, and the cluster has {online}"
     for name in play.world.members:
-        assert online.get(name), f"{name} is no member any more: {online}"
+        assert online.get(name), f"{name} is no node any more: {online}"

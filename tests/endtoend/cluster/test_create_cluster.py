@@ -51,7 +51,7 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
     assert (await bare.call("GET", "/api/cluster"))["remembered"] == []
     another = {**request, "name": "another"}
     refused = await bare.call("POST", "/api/cluster/create", another, expect=409)
-    assert "nuc1 was last seen as the member nuc1" in refused["detail"]
+    assert "nuc1 was last seen as the node nuc1" in refused["detail"]
     await bare.call("DELETE", "/api/cluster/members/nuc1", expect=204)
     checked = await bare.call("POST", "/api/cluster/create?dry_run=true", another)
     assert [host["verdict"] == "blocked" for host in checked["hosts"]] == [False, True, True]

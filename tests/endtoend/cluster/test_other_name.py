@@ -27,7 +27,7 @@ async def test_a_member_under_another_name_is_not_erased(tmp_path, trusted):
                 ("POST", f"{path}/wipe", {"hostname": "nuc2", "force": True}),
                 ("DELETE", f"{path}?cluster=remove&wipe=nuc2"),
             ):
-                assert "nuc2 is the member pve3" in await refusal(*request)
+                assert "nuc2 is the node pve3" in await refusal(*request)
 
         await world.call("DELETE", f"{path}?cluster=keep", expect=204)
         again = {"mac": machine.mac, "server_type": "nuc", "hostname": "nuc2"}

@@ -137,28 +137,28 @@ NO_VOTES = (REFUSED, REFUSED, REFUSED, WARNS), (WAITS, WAITS, WAITS, WARNS)
 TANK = Storage(storage="tank", type="nfs", shared=True, options={"server": "127.77.1.3", "export": "/srv"})
 
 TROUBLES = {
-    "a member is offline": Trouble(quorum.quorum, member_offline, "pve2 is offline", *NO_VOTES),
-    "a member is in HA maintenance": Trouble(
+    "a node is offline": Trouble(quorum.quorum, member_offline, "pve2 is offline", *NO_VOTES),
+    "a node is in HA maintenance": Trouble(
         quorum.quorum, added(ha_maintenance=["pve1"]), "pve1 is in maintenance", *NO_VOTES
     ),
-    "a member is in maintenance": Trouble(
+    "a node is in maintenance": Trouble(
         quorum.quorum,
         member_in_maintenance,
         "pve2 is in maintenance",
         NO_VOTES[0],
         (WAITS, WAITS, CANNOT_BE, CANNOT_BE),  # It would wait for its turn.
     ),
-    "a member is being changed": Trouble(
+    "a node is being changed": Trouble(
         quorum.quorum, member_being_changed, "finished with pve2", (WAITS, WAITS, WAITS, WARNS), NO_VOTES[1]
     ),
     "maintenance cannot be read": Trouble(
         quorum.maintenance,
         maintenance_unreadable,
-        "which members are in HA maintenance",
+        "which nodes are in HA maintenance",
         ALL_REFUSED,
         ALL_WAIT,
     ),
-    "a member lacks the QDevice": Trouble(
+    "a node lacks the QDevice": Trouble(
         quorum.qdevice, qdevice_lost, "does not vote for pve2|set up for a cluster with pve3", *NO_VOTES
     ),
     "Ceph objects": Trouble(

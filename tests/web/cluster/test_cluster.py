@@ -196,8 +196,8 @@ async def test_an_unreachable_cluster(tmp_path: Path) -> None:
         seen = await lab.document("POST", json={})
         assert (seen["healthy"], seen["members"], seen["quorate"]) == (False, [], None)
         html = await lab.page()
-    assert "cannot connect to the cluster member" in html  # refused, or reset while the API goes down
-    assert "Last known members: pve1" in html
+    assert "cannot connect to the node" in html  # refused, or reset while the API goes down
+    assert "Last known nodes: pve1" in html
 
 
 async def test_without_a_cluster(tmp_path: Path) -> None:

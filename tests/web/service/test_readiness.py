@@ -92,7 +92,7 @@ async def test_the_cluster_is_unknown_until_the_first_check(parts: Parts) -> Non
     assert cluster(watched).result == "unknown"
     parts.cluster_monitor.last = snapshot_of("pve1", "pve2")
     assert cluster(watched).result == "ok"
-    assert cluster(watched).message == "lab: 2 members, quorate."
+    assert cluster(watched).message == "lab: 2 nodes, quorate."
 
 
 def with_network_boot(parts: Parts, name: str, subnet: str, loader_dir: Path) -> Parts:

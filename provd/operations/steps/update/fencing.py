@@ -36,7 +36,7 @@ async def _until(context: Context, *, disarmed: bool) -> bool:
 async def _disarm(context: Context) -> str:
     """HA that the owner has disarmed stays so."""
     if await context.services.admin.fencing(context.node) is not Fencing.ARMED:
-        return "HA resets no member"
+        return "HA resets no node"
     await context.owe(ARM_HA.name, "HA is disarmed in the whole cluster, so it recovers no guest.")
     await context.services.admin.run(DISARM)
     await context.report(Event.OPERATION_WAITS, "waiting until HA has released its watchdogs")
@@ -46,7 +46,7 @@ async def _disarm(context: Context) -> str:
             advice=["Look at `ha-manager status`."],
         )
     await context.report(
-        Event.HA_DISARMED, "HA is disarmed: its guests keep running, and it resets no member"
+        Event.HA_DISARMED, "HA is disarmed: its guests keep running, and it resets no node"
     )
     return ""
 

@@ -183,7 +183,7 @@ def _console_advice(context: Context) -> Iterator[str]:
     else:
         yield f"Reset it at its console, and choose kernel {progress.old_kernel} in the boot menu."
     if context.plans("disarm_ha"):
-        yield "Until it is back, the other members have no quorum, and cannot start guests."
+        yield "Until it is back, the other nodes have no quorum, and cannot start guests."
     yield f"Then {context.operation.kind} it again, or repair it."
 
 

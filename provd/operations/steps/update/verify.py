@@ -88,7 +88,7 @@ async def _verify(context: Context) -> None:
                 await pauses.wait()
     if problem:
         raise DeadlinePassed(
-            f"{node} does not work as a member after {duration(SETTLE_SECONDS)}: {problem}.",
+            f"{node} does not work as a node after {duration(SETTLE_SECONDS)}: {problem}.",
             advice=[f"Look at `journalctl -b` on {node}. The next attempt takes it as it is then."],
         )
     entry = (await admin.cluster(None, avoid=context.witness)).node(node)
@@ -99,4 +99,4 @@ async def _verify(context: Context) -> None:
     await context.services.membership_lock.release(context.operation)
 
 
-VERIFY_MEMBER = Step(name="verify_member", title="Verify it as a member", do=_verify)
+VERIFY_MEMBER = Step(name="verify_member", title="Verify it as a node", do=_verify)
