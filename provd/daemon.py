@@ -106,7 +106,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         await services.start(resume_operations, parts, RunMarker(runtime_dir(environ), parts.store))
 
         services.start_soon(running, "the activity log", parts.fleet.serve)
-        services.start_soon(running, "the boot trail", parts.trail.serve)
+        services.start_soon(running, "the boot progress", parts.trail.serve)
         services.start_soon(running, "the reset of hanging machines", parts.network_start.watch)
         files = ServedFiles(parts.installer_access, parts.tool_starter.tool_access, parts.image_samples)
         images = on_copies(partial(image_server.serve, files, parts.downloads), [listeners.images])
@@ -124,7 +124,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         member_hardware = MemberHardware(parts.fleet, parts.cluster_connection)
         services.start_soon(running, "the hardware check", member_hardware.serve)
         if config.proxmox.snapshots:
-            services.start_soon(running, "the regular snapshots", parts.snapshots.serve)
+            services.start_soon(running, "the daily saving of settings", parts.snapshots.serve)
         services.start_soon(running, "the copies of provd", parts.recovery.copies.serve)
         services.start_soon(running, "the lock-out of the former provd", parts.recovery.handover.serve)
         services.start_soon(running, "the check for a takeover", parts.recovery.copies.lockout.serve)
@@ -147,7 +147,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         services.start_soon(running, "the hourly clean-up", partial(prune, parts))
         upkeep = Upkeep(parts.old_system.snapshots, parts.old_system.archives, parts.change_signal)
         services.start_soon(running, "the clean-up of saved files", upkeep.clean)
-        services.start_soon(running, "the check of the snapshots", upkeep.verify)
+        services.start_soon(running, "the check of the saved settings", upkeep.verify)
         sign_in = partial(first_access.log_sign_in_links, config, parts.store)
         services.start_soon(running, "the sign-in link", sign_in)
         services.start_soon(running, "the check of URL and clock", parts.background_checks.watch)
@@ -245,9 +245,7 @@ async def resume_operations(
     async with trio.open_nursery() as nursery:
         watch = partial(marker.serve, parts.change_signal, pause)
         nursery.start_soon(keep_running, parts.fleet, "the run marker", watch)
-        nursery.start_soon(
-            keep_running, parts.fleet, "the renewal of the cluster", parts.cluster_renewer.serve
-        )
+        nursery.start_soon(keep_running, parts.fleet, "the rollout", parts.cluster_renewer.serve)
 
 
 async def prune(parts: Parts) -> None:

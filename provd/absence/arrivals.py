@@ -33,5 +33,5 @@ async def require_no_arrivals(admin: ClusterAdmin, context: OperationContext) ->
     if arrived := [one.label for one in here if one.vmid not in known]:
         raise CannotInstall(
             f"Nothing was erased. These guests came to {context.node} after the checks: {listed(arrived)}.",
-            advice=["Start its old system, and move them or copy their disks. Then try again."],
+            advice=["Start its old system, and migrate them or copy their disks. Then try again."],
         )

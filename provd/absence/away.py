@@ -82,7 +82,7 @@ def earlier_turn(db: Db, operation: Operation) -> str:
     running = {step.name for step in steps.of(db, first.id) if step.started_at and not step.ended_at}
     if operation.kind is Kind.RETURN and WAITS_FOR_CEPH in running:
         first = next(one for one in queue if one.kind is Kind.RETURN)
-    return "" if first.id == operation.id else f"waiting for {first.kind} {first.id} of {first.hostname}"
+    return "" if first.id == operation.id else f"waiting for {first.noun} {first.id} of {first.hostname}"
 
 
 def earlier_ceph_turn(db: Db, operation: Operation) -> str:

@@ -14,13 +14,14 @@ from provd.domain.cluster.placement import Placement, Way
 from provd.domain.operations import Guests
 from provd.domain.text.wording import counted, listed
 
-MOVE_FIRST = "Select “Move its guests to other nodes first” (`--drain`)."
+MOVE_FIRST = "Select “Migrate its guests to other nodes first” (`--migrate-guests`)."
 ALLOW_RESTART = (
     "Select “Guests that cannot migrate live may restart” (`--restart-guests`): provd shuts them down "
-    "cleanly, moves them and starts them. Or move them yourself first."
+    "cleanly, migrates them and starts them. Or migrate them yourself first."
 )
 SHUT_DOWN = (
-    "To turn them off meanwhile, select “Guests that cannot move may be shut down” (`--shut-down-guests`). "
+    "To turn them off meanwhile, select “Guests that cannot migrate at all may be shut down” "
+    "(`--shut-down-guests`). "
     "provd starts them again."
 )
 NO_TARGET = "Start another node, or end its HA maintenance."
@@ -50,7 +51,9 @@ def shut_down_guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
     if not (down := plan_guests(absence, facts).shut_down):
         return None
     names = listed([one.label for one in down], 20)
-    return ok("shut down", f"These guests cannot move, so they are off while {facts.name} restarts: {names}.")
+    return ok(
+        "shut down", f"These guests cannot migrate, so they are off while {facts.name} restarts: {names}."
+    )
 
 
 def stopped_guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
@@ -77,7 +80,7 @@ def _unread(absence: Absence, facts: AbsenceFacts) -> Check | None:
         return None
     message = f"provd could not read the guests of {facts.name}."
     if is_unread:
-        check = unknown("guests", message, "no guest is moved", "Run `provd cluster check`.")
+        check = unknown("guests", message, "no guest is migrated", "Run `provd cluster check`.")
     else:
         check = facts.unreadable("guests", message, "guests")
     return with_last_guests(check, facts.last_guests or ())
@@ -96,10 +99,10 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
         check = blocked("guests", f"No other node can take the guests of {name}.", evidence, NO_TARGET)
     elif facts.moves_guests(absence):
         advice = f"Make sure that provd can log in to {name} over SSH, then check again."
-        message = f"provd could not ask {name} whether its guests can move."
+        message = f"provd could not ask {name} whether its guests can migrate."
         check = unknown("guests", message, str(facts.migrations), advice)
     elif absence.purpose is Purpose.REBUILD and not facts.is_online:
-        advice = "Start it, so that they can move. If it is dead, replace it instead."
+        advice = "Start it, so that they can migrate. If it is dead, replace it instead."
         message = f"{name} is offline, and a rebuild would erase the local disks of its guests: {names}."
         check = blocked("guests", message, evidence, advice)
     elif absence.purpose is Purpose.REBUILD and not absence.is_due:
@@ -112,15 +115,19 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
             MOVE_FIRST if can_move else "Migrate or back them up first. Disks on shared storage are kept.",
         )
     elif not facts.is_online:
-        advice = "Start it, so that its guests can move."
+        advice = "Start it, so that its guests can migrate."
         if absence.purpose is Purpose.REMOVAL:
             advice += " Or remove it without erasing its disks."
         check = blocked("guests", f"{name} is offline and has guests: {names}.", evidence, advice)
     elif facts.rest is not None and not facts.rest.nodes:
-        check = blocked("guests", f"{name} is the only node, so its guests cannot move: {names}.", evidence)
+        check = blocked(
+            "guests", f"{name} is the only node, so its guests cannot migrate: {names}.", evidence
+        )
     else:
         state = "is in maintenance, but has" if facts.in_maintenance else "has"
-        check = blocked("guests", f"{name} {state} guests: {names}.", evidence, "Move them to other nodes.")
+        check = blocked(
+            "guests", f"{name} {state} guests: {names}.", evidence, "Migrate them to other nodes."
+        )
     return evolve(check, guests=tuple(left))
 
 
@@ -133,10 +140,10 @@ def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | No
     if stuck or unallowed:
         messages, advice = [], []
         if stuck:
-            messages.append(f"These guests cannot move to another node: {_reasons(stuck)}.")
-            advice.append("Change that, or move them yourself. Then check again.")
+            messages.append(f"These guests cannot migrate to another node: {_reasons(stuck)}.")
+            advice.append("Change that, or migrate them yourself. Then check again.")
         if unallowed:
-            messages.append(f"These guests must restart to move to another node: {_reasons(unallowed)}.")
+            messages.append(f"These guests must restart to migrate to another node: {_reasons(unallowed)}.")
             advice.append("Shut them down first." if absence.purpose is Purpose.REMOVAL else ALLOW_RESTART)
         check = blocked("guests", " ".join(messages), evidence, " ".join(advice))
         return evolve(check, guests=tuple(one.guest for one in (*stuck, *unallowed)))
@@ -149,7 +156,9 @@ def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | No
         message += f" These restart each time: {_reasons(restarting)}."
     if plan.busy:
         busy = listed([one.label for one in plan.busy])
-        message += f" These are locked by a task, so provd only checks afterwards that they can move: {busy}."
+        message += (
+            f" These are locked by a task, so provd only checks afterwards that they can migrate: {busy}."
+        )
     for one in plan.moves:
         if one.missing:
             message += (
@@ -183,7 +192,7 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
     moving = [one for one in here if not one.stays]
     evidence, count = listed([str(one) for one in here], 20), counted(moving, "HA service")
     staying = listed([str(one) for one in here if one.stays])
-    stay = staying and f"HA maintenance only moves started services. These stay: {staying}."
+    stay = staying and f"HA maintenance only migrates started services. These stay: {staying}."
     if not moving:
         if absence.purpose is not Purpose.REBUILD:
             return None
@@ -195,23 +204,23 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
         everywhere = counted(survey.ha_services, "HA service")
         return ok("ha", f"{name} has no HA services.", f"{everywhere} in the cluster")
     if absence.is_due:
-        return waiting("ha", f"{name} still has {count}: {evidence}.", advice="Move them to other nodes.")
+        return waiting("ha", f"{name} still has {count}: {evidence}.", advice="Migrate them to other nodes.")
     if facts.fencing is Fencing.DISARMED:
-        message = f"{name} runs {count}, but HA is disarmed, so it moves nothing."
+        message = f"{name} runs {count}, but HA is disarmed, so it migrates nothing."
         return impossible("ha", message, evidence, "Run `ha-manager crm-command arm-ha`.")
     if absence.guests is Guests.STAY:
         message = f"{name} runs {count}. HA would treat them as failed and restart them on other nodes."
-        advice = MOVE_FIRST if absence.purpose is Purpose.REBUILD else "Move them to other nodes."
+        advice = MOVE_FIRST if absence.purpose is Purpose.REBUILD else "Migrate them to other nodes."
         return blocked("ha", message, evidence, advice)
     if not facts.is_online:
-        return blocked("ha", f"{name} has {count} and is offline, so HA cannot move anything.", evidence)
+        return blocked("ha", f"{name} has {count} and is offline, so HA cannot migrate anything.", evidence)
     if not facts.credentials.ssh_key:
         return blocked(
             "ha",
             f"{name} runs {count}, and provd needs an SSH key to put it into HA maintenance.",
             evidence,
             f"Set credentials.cluster_ssh_key_file, or run `ha-manager crm-command node-maintenance enable "
-            f"{name}` on a node and check again after they have moved.",
+            f"{name}` on a node and check again after they have migrated.",
         )
     if not facts.targets:
         message = "no other node can take over: all are offline, in maintenance or being rebuilt"
@@ -221,9 +230,9 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
         if bound and not any(map(rule.allows, facts.targets)):
             return impossible(
                 "ha",
-                f"The HA rule {rule.id} binds {listed(bound)} to {name}, so HA cannot move it.",
+                f"The HA rule {rule.id} binds {listed(bound)} to {name}, so HA cannot migrate it.",
                 evidence,
                 f"Allow another node in the rule {rule.id}, or stop the service first.",
             )
-    message = f"provd first puts {name} into HA maintenance, which moves {count} to other nodes. {stay}"
+    message = f"provd first puts {name} into HA maintenance, which migrates {count} to other nodes. {stay}"
     return _as_asked(absence)("ha", message.rstrip(), evidence)

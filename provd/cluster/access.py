@@ -57,7 +57,7 @@ class ClusterAccess:
         """Raises `ConfigError` if the cluster was created with another sealing key."""
         if self.is_lost:
             raise ConfigError(
-                "the credentials for the cluster that provd created are encrypted with another sealing key",
+                "the credentials for the cluster that provd created are encrypted with another database key",
                 advice=[RESTORE_KEY, KEY_IS_LOST],
             )
 

@@ -251,9 +251,7 @@ class ClusterConnection:
                 continue
             if not answered:
                 failures.append(
-                    ClusterFailed(
-                        f"the node {candidate} did not respond within {PATIENCE_SECONDS} s"
-                    )
+                    ClusterFailed(f"the node {candidate} did not respond within {PATIENCE_SECONDS} s")
                 )
                 continue
             if member.node_name.lower() in avoid:
@@ -274,9 +272,7 @@ class ClusterConnection:
             return exc
         if self._access.created is None:
             return _outdated(str(candidate), exc)
-        return ClusterFailed(
-            f"{exc}. If no other node confirms it, disconnect and connect the cluster again"
-        )
+        return ClusterFailed(f"{exc}. If no other node confirms it, disconnect and connect the cluster again")
 
     async def _ask(self, candidate: Candidate, login: Secret | ApiToken) -> tuple[Member, ClusterStatus]:
         """With its last login, if the member still accepts it."""

@@ -17,7 +17,7 @@ from provd.store.database import Db
 from provd.store.machines import power
 from provd.system.keys import RESTORE_KEY, Seal
 
-NAME = "Sealing key"
+NAME = "Database key"
 
 
 @frozen(eq=False)
@@ -46,7 +46,7 @@ class SealedValues:
             return ok(NAME, "It opens all power passwords and saved settings.")
         return warning(
             NAME,
-            f"provd cannot read {' and '.join(names)}: they were encrypted with another sealing key.",
+            f"provd cannot read {' and '.join(names)}: they were encrypted with another database key.",
             advice=f"{RESTORE_KEY}, and restart provd. If the key is lost, enter passwords and URLs again; "
             "the next rebuild of a node saves its settings again.",
         )
@@ -63,8 +63,8 @@ class SealedValues:
             return None
         return warning(
             "Snapshots",
-            f"These snapshots are damaged: {', '.join(names)}. A replacement names what it cannot read.",
-            advice="Check the disk of provd's machine, and run `provd host snapshots HOST --take`.",
+            f"These saved settings are damaged: {', '.join(names)}. A replacement names what it cannot read.",
+            advice="Check the disk of provd's machine, and run `provd host saved-settings HOST --take`.",
         )
 
     def _has_other_key(self, db: Db, history: Sequence[Snapshot]) -> bool:

@@ -51,6 +51,22 @@ class Kind(StrEnum):
     """Installs a throwaway virtual machine like one of the hosts."""
 
 
+_WORDS: Mapping[str, str] = {
+    Kind.REJOIN: "join",
+    Kind.DECOMMISSION: "removal",
+    Kind.GUESTS: "guest recovery",
+    Kind.PROFILE: "profile update",
+    Kind.RETURN: "end of maintenance",
+    Kind.SELFTEST: "test installation",
+    Kind.WIPE: "disk erasure",
+}
+
+
+def kind_words(kind: str) -> str:
+    """What people read for a kind."""
+    return _WORDS.get(kind, kind)
+
+
 @frozen(kw_only=True)
 class Traits:
     """What pages and notifications say about a kind of operation. `{host}` is the host's name."""
@@ -143,8 +159,8 @@ TRAITS: Mapping[Kind, Traits] = {
     ),
     Kind.MAINTENANCE: Traits(
         done="{host} is in maintenance",
-        running="Its guests move to other nodes. Do not switch it off yet.",
-        stopped="{host} is not in maintenance. Its page lists the guests that have moved.",
+        running="Its guests migrate to other nodes. Do not switch it off yet.",
+        stopped="{host} is not in maintenance. Its page lists the guests that have migrated.",
         again="maintenance",
         again_label="Start maintenance again",
         locks="entering maintenance",
@@ -330,6 +346,10 @@ class Operation:
     """Why it waits until an operator resumes or cancels it. Empty: it does not."""
     test_minutes: int = 0
     """As in `OperationOptions`."""
+
+    @property
+    def noun(self) -> str:
+        return kind_words(self.kind)
 
     @property
     def active(self) -> bool:

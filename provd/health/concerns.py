@@ -84,7 +84,7 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
         is_failing = attempt is not None and attempt.failures >= FAILURES_UNTIL_NOTICE
         if host and attempt and is_failing and report.health.status is Status.WELL:
             message = f"provd cannot save the settings of {report.name}: {attempt.error}."
-            action = on_page(host, "Show the snapshots", "snapshots --take", "#snapshots")
+            action = on_page(host, "Show the saved settings", "saved-settings --take", "#snapshots")
             yield Concern(name="snapshots", message=message, action=action, host=host)
 
 

@@ -113,11 +113,11 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
         case Topic.READY if operation is not None and operation.finished_at is not None:
             title = TRAITS[operation.kind].done.format(host=name)
             took = duration((operation.finished_at - operation.started_at).total_seconds())
-            text = f"The {operation.kind} took {took}."
+            text = f"The {operation.noun} took {took}."
             if operation.detail:
                 title, text = f"{title}, with problems", f"{text} {capitalized(operation.detail)}"
         case Topic.FAILED if operation is not None:
-            title, text = capitalized(f"{operation.kind} of {name} failed"), operation.detail
+            title, text = capitalized(f"{operation.noun} of {name} failed"), operation.detail
         case Topic.IDENTITY:
             title = f"{name}: another machine uses its MAC address"
         case Topic.HARDWARE:

@@ -27,8 +27,10 @@ def dismiss(change: Change, host_id: HostId, step: str, by: str) -> None:
         raise Conflict(busy)
     found = {one.step: one.message for one in leftovers.of(change.db, host_id)}
     if step not in found:
-        raise NotFound(f"{host.hostname} has no leftover {step!r}. It has: {', '.join(found) or 'none'}")
+        raise NotFound(
+            f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(found) or 'none'}"
+        )
     leftovers.resolve(change.db, host_id, step)
     unpin_if_restored(change.db, host_id)
-    message = f"{by} dismissed a leftover: {found[step]}"
+    message = f"{by} dismissed an unfinished step: {found[step]}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))

@@ -222,7 +222,7 @@ class HostRegistry:
             holder = operations.active_on(change.db, host_id)
             if holder is not None:
                 raise Conflict(
-                    f"{holder.kind} {holder.id} of {host.hostname} is in progress: cancel it first"
+                    f"{holder.noun} {holder.id} of {host.hostname} is in progress: cancel it first"
                 )
             change.note(
                 NewActivity(

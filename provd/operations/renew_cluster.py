@@ -235,7 +235,7 @@ class ClusterRenewer:
 
         def write(change: Change) -> None:
             if not (renewal := _active(change)).paused:
-                raise Conflict("the renewal is not paused")
+                raise Conflict("the rollout is not paused")
             renewals.resume(change.db)
             _note(change, Event.CLUSTER_RENEWAL_RESUMED, f"{by} resumed {renewal.title}")
 
@@ -249,7 +249,7 @@ class ClusterRenewer:
             if turn is None or turn.done or turn.running:
                 raise Conflict("only a host that waits or has failed can be left out")
             renewals.leave_out(change.db, host_id)
-            message = f"{by} left {turn.hostname} out of the renewal"
+            message = f"{by} left {turn.hostname} out of the rollout"
             _note(change, Event.CLUSTER_RENEWAL_CHANGED, message)
 
         async with self._starting:
@@ -354,7 +354,7 @@ class ClusterRenewer:
                 for host in hosts.everyone(change.db)
                 for one in leftovers.of(change.db, host.id)
             )
-            result = f"has ended with leftovers. {left}" if left else "is complete"
+            result = f"has ended with unfinished steps. {left}" if left else "is complete"
             due = _restarts_left(change.db, renewal)
             message = ". ".join([f"{renewal.title} {result.rstrip('.') if due else result}", *due])
             schedule.end_run(change.db, RunResult.DONE, message, change.at)
@@ -368,7 +368,7 @@ class ClusterRenewer:
             check_selection(request.hosts)
         cluster = survey.cluster
         if cluster is None:
-            raise Conflict("there is no cluster to renew")
+            raise Conflict("there is no cluster to rebuild")
         known = [host for host in self.fleet.store.read(hosts.everyone) if cluster.node(host.hostname)]
         if request.hosts is not None:
             chosen = [self.fleet.host(one) for one in request.hosts]
@@ -380,14 +380,14 @@ class ClusterRenewer:
                 key=lambda host: host.hostname,
             )
         if not chosen:
-            raise Conflict("no node of the cluster can be renewed: register them as hosts first")
+            raise Conflict("no node of the cluster can be rebuilt: register them as hosts first")
         return sorted(chosen, key=lambda host: runs_provd(host) or bool(self.protection.own_guest_on(host)))
 
 
 def _active(change: Change) -> Renewal:
     renewal = renewals.latest(change.db)
     if renewal is None or not renewal.active:
-        raise Conflict("the cluster is not being renewed")
+        raise Conflict("no update, restart or rebuild of the cluster is running")
     return renewal
 
 

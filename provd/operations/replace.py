@@ -47,7 +47,9 @@ class ReplaceStarter:
             raise BlockedByChecks(f"{facts.name} cannot be replaced now. {reasons}", left)
         if facts.candidate is not None and facts.old_cards and request.cards is None:
             proposal = ", ".join(f"{name}={mac}" for name, mac in facts.cards.items())
-            raise Invalid(f"confirm which card takes which old name. provd proposes {proposal}", "cards")
+            raise Invalid(
+                f"confirm which network card takes which old name. provd proposes {proposal}", "cards"
+            )
         options = options_of(report, facts, _restores(facts))
         await self._end_inspection(facts, by)
         operation = await self.operations.start(host_id, Kind.REPLACE, by, options)
@@ -59,7 +61,7 @@ class ReplaceStarter:
         spare = facts.candidate.spare if facts.candidate is not None else None
         running = self.fleet.store.read(lambda db: operations.active_on(db, spare.id)) if spare else None
         if running is not None and running.kind is not Kind.INSPECTION:
-            raise Conflict(f"{running.kind} {running.id} is in progress on the new machine")
+            raise Conflict(f"{running.noun} {running.id} is in progress on the new machine")
         if running is not None:
             await self.operations.cancel(running.id, by)
 

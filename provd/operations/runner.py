@@ -223,7 +223,7 @@ class Operations:
                 break
         one = live.operation
         raise StoreUnavailable(
-            f"{one.kind} {one.id} of {one.hostname} has stopped and its installer is no longer offered, but"
+            f"{one.noun} {one.id} of {one.hostname} has stopped and its installer is no longer offered, but"
             f" this is not saved yet: {self._fleet.store.trouble or 'the disk is slow'}. provd keeps trying."
             " If provd restarts first, the operation resumes: cancel it again"
         )
@@ -252,7 +252,7 @@ class Operations:
         )
 
     async def _run(self, operation: Operation, live: _Running) -> None:
-        name = f"{operation.kind} {operation.id}"
+        name = f"{operation.noun} {operation.id}"
         with log_context(host=operation.hostname, operation=operation.id):
             try:
                 with live.scope:
@@ -300,7 +300,7 @@ class Operations:
         return decided.cleaning_up, decided.reason
 
     async def _cleaned_up(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
-        what = f"the clean-up of {operation.kind} {operation.id}"
+        what = f"the clean-up of {operation.noun} {operation.id}"
         with contained(self._fleet, what), trio.move_on_after(CLEAN_UP_SECONDS):
             try:
                 return await self._workflow.undo(operation, outcome, reason)
@@ -323,7 +323,7 @@ class Operations:
             change.note(
                 NewActivity(
                     event=Event(f"operation.{outcome}"),
-                    message=f"{operation.kind} of {operation.hostname} {how}",
+                    message=f"{operation.noun} of {operation.hostname} {how}",
                     level=_LEVELS[outcome],
                     host_id=host_id,
                     operation_id=operation.id,

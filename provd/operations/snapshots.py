@@ -117,7 +117,7 @@ class RegularSnapshots:
             new = snapshots.add(change.db, host_id, None, facts, change.at)
             snapshots.set_tree(change.db, new, tree)
             snapshots.set_changes(change.db, new, found)
-            message = f"saved a snapshot: {'; '.join(found)}"
+            message = f"saved its settings: {'; '.join(found)}"
             change.note(NewActivity(event=Event.SNAPSHOT_SAVED, message=message, host_id=host_id))
             if lost and before is not None:
                 snapshots.set_lost(change.db, new, lost, before.id)
@@ -193,13 +193,13 @@ class RegularSnapshots:
             if any(one.id > last.id and one.facts.restore is Restore.CLEAN for one in history):
                 return last, unread + found, []  # The operator has chosen that loss.
             return last, unread + found, await trio.to_thread.run_sync(lost_essentials, before, system)
-        return None, unread or ["the first one"], []
+        return None, unread or ["for the first time"], []
 
 
 def _loss(host: Host, lost: Sequence[str], before: Snapshot) -> NewActivity:
     message = (
         f"{host.hostname} has lost essential files: {shown(lost)}. "
-        f"provd keeps snapshot {before.id}, which has them"
+        f"provd keeps the saved settings {before.id}, which have them"
     )
     return NewActivity(event=Event.SNAPSHOT_LOST_FILES, message=message, level=Level.WARNING, host_id=host.id)
 
@@ -211,10 +211,10 @@ def _record_attempt(change: Change, host: Host, at: datetime, error: str) -> Non
         attempt = evolve(before, tried_at=at, failures=before.failures + 1, error=error)
     snapshots.set_attempt(change.db, host.id, attempt)
     if attempt.failures == FAILURES_UNTIL_NOTICE:
-        last = f"is from {before.succeeded_at:%Y-%m-%d}" if before.succeeded_at else "is missing"
+        last = f"are from {before.succeeded_at:%Y-%m-%d}" if before.succeeded_at else "are missing"
         message = (
-            f"the last {attempt.failures} snapshots of {host.hostname} have failed, so the one for a "
-            f"replacement {last}: {error}"
+            f"the last {attempt.failures} attempts to save the settings of {host.hostname} have failed, so "
+            f"those for a replacement {last}: {error}"
         )
         change.note(
             NewActivity(event=Event.SNAPSHOT_FAILS, message=message, level=Level.WARNING, host_id=host.id)

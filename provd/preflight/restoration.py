@@ -78,7 +78,7 @@ class RestorationReader:
             if pinned is not None and saved is not None and found.present is not None:
                 since = f"all changes since {pinned.taken_at:%Y-%m-%d %H:%M} UTC"
                 lists.lost.append(
-                    Item(f"{since}: provd restores that snapshot until the host has no leftovers")
+                    Item(f"{since}: provd restores those settings until the host has no unfinished steps")
                 )
             entry = facts.member or (pinned.facts.membership if pinned else None)
             found = evolve(found, plan=plan, forecast=lists, links=entry.links if entry else {})

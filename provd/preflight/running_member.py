@@ -98,7 +98,7 @@ class MemberChecks:
         )
         checks = conditions.check(absence, await self.preflight.absences.add_to(facts, absence))
         if facts.own_guest:
-            checks.append(warning("provd", f"{facts.own_guest}. It moves to another node first."))
+            checks.append(warning("provd", f"{facts.own_guest}. It migrates to another node first."))
         if runs_provd(facts.host):
             checks.append(warning("provd", f"provd runs on {facts.name}, and stops when you switch it off."))
         return _with(found, checks)

@@ -51,7 +51,7 @@ class OldSystem:
         except StoreUnavailable:
             raise
         except StoreError as exc:
-            problem = "damaged" if isinstance(exc, ContentDamaged) else "encrypted with another sealing key"
+            problem = "damaged" if isinstance(exc, ContentDamaged) else "encrypted with another database key"
             message = f"the saved settings of the old system are {problem}"
             raise context.incomplete(Event.SETTINGS_MISSING, message) from exc
 

@@ -79,7 +79,7 @@ class Adoption:
                 self._adopt_settings(db, seal, manifest["settings"])
                 notes = [
                     *self.skipped,
-                    *(f"Paused {one.kind} {one.id} of {one.hostname}: resume or cancel it" for one in paused),
+                    *(f"Paused {one.noun} {one.id} of {one.hostname}: resume or cancel it" for one in paused),
                     *self._notes(db, manifest, has_cluster=has_cluster),
                 ]
                 self._record(db, former.seal(seal) if former.keys or former.tokens else None, notes)

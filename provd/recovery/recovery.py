@@ -66,7 +66,7 @@ class Recovery:
         if self.copies.contents.access.is_lost:
             return warning(
                 NAME,
-                "provd cannot read its access to the cluster: it was encrypted with another sealing key.",
+                "provd cannot read its access to the cluster: it was encrypted with another database key.",
                 advice=f"{RESTORE_KEY}. Or recover provd from a copy, or connect the cluster again.",
             )
         if self.handover.is_owed:

@@ -160,7 +160,8 @@ class Restorer:
             return
         if copied.read_bytes() != self.contents.seal.master:
             raise Conflict(
-                f"the copy has its own sealing key. Remove the credential {CREDENTIAL_NAME} from the systemd "
+                f"the copy has its own database key. Remove the credential {CREDENTIAL_NAME} from the "
+                "systemd "
                 "unit, restart provd, and recover again"
             )
         copied.unlink()

@@ -117,7 +117,7 @@ class SelftestMachines:
             test = await self._follow(record, moved)
             found = await self.run(moved, destroy_command(test), DESTROY_SECONDS)
             if found["moved"]:
-                raise ClusterFailed("it moves to another node")
+                raise ClusterFailed("it migrates to another node")
         return "it lacks the mark of this test" if found["unmarked"] else ""
 
     async def _follow(self, record: SelftestRecord, node: str) -> Selftest:

@@ -238,7 +238,7 @@ class Settings:
                 before = evolve(before, root_password_hash=after.root_password_hash)  # It waits for one.
             if (one := running.get(host.id)) and (before, _set_up(old)) != (after, _set_up(new)):
                 raise Conflict(
-                    f"{one.kind} {one.id} of {host.hostname} uses these settings. Save them when it has ended"
+                    f"{one.noun} {one.id} of {host.hostname} uses these settings. Save them when it has ended"
                 )
 
     def _apply(self, stored: Values, wanted: Config, types: Mapping[str, ServerType]) -> None:

@@ -42,7 +42,7 @@ def root(db: Db, tree: int, seal: Seal) -> list[bytes]:
         ids = seal.open(row["sealed_root"], f"trees/{tree}")
     except StoreError as exc:
         if row["key_id"] != key_id(seal):
-            raise OtherSealingKey("the saved files are encrypted with another sealing key") from exc
+            raise OtherSealingKey("the saved files are encrypted with another database key") from exc
         raise ContentDamaged("the list of the saved files is damaged") from exc
     return [ids[start : start + ID_BYTES] for start in range(0, len(ids), ID_BYTES)]
 

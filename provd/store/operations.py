@@ -68,7 +68,7 @@ def busy(db: Db, host: Host) -> str | None:
     if holder is None:
         return None
     return (
-        f"{host.hostname} is busy: {holder.kind} {holder.id} has been running since "
+        f"{host.hostname} is busy: {holder.noun} {holder.id} has been running since "
         f"{holder.started_at:%Y-%m-%d %H:%M:%S} UTC. Wait for it or cancel it first"
     )
 

@@ -107,7 +107,7 @@ class Seal:
             return self.box.decrypt(sealed, aad=context.encode())
         except (CryptoError, ValueError) as exc:
             raise StoreError(
-                f"the sealed value of {context} does not open: it was sealed with another sealing key,"
+                f"the sealed value of {context} does not open: it was sealed with another database key,"
                 " belongs elsewhere, or is damaged"
             ) from exc
 
@@ -145,12 +145,12 @@ def read_master_key(path: Path, forbidden: int) -> bytes:
             mode = os.fstat(file.fileno()).st_mode
             content = read_at_most(file, LARGEST_CREDENTIAL) if stat.S_ISREG(mode) else None
     except (OSError, ValueError) as exc:
-        raise ConfigError(f"cannot read the sealing key {path}: {why(exc)}") from exc
+        raise ConfigError(f"cannot read the database key {path}: {why(exc)}") from exc
     if content is None:
-        raise ConfigError(f"the sealing key {path} is not a regular file")
+        raise ConfigError(f"the database key {path} is not a regular file")
     if mode & forbidden:
         raise ConfigError(
-            f"the sealing key {path} is readable by other users (mode {stat.S_IMODE(mode):04o})."
+            f"the database key {path} is readable by other users (mode {stat.S_IMODE(mode):04o})."
             " Run chmod 0600. If others had access, rebuild the hosts installed since then"
         )
     if len(content) == MASTER_BYTES:
@@ -160,7 +160,8 @@ def read_master_key(path: Path, forbidden: int) -> bytes:
         if len(decoded) == MASTER_BYTES:
             return decoded
     raise ConfigError(
-        f"the sealing key {path} has {len(content)} bytes; it must hold 32 raw bytes or 64 hexadecimal digits"
+        f"the database key {path} has {len(content)} bytes; it must hold 32 raw bytes or 64 "
+        "hexadecimal digits"
     )
 
 
@@ -171,4 +172,4 @@ def make_master_key(path: Path) -> None:
             path.hardlink_to(new)
         sync_path(path.parent)
     except OSError as exc:
-        raise ConfigError(f"cannot create the sealing key {path}: {exc.strerror}") from exc
+        raise ConfigError(f"cannot create the database key {path}: {exc.strerror}") from exc

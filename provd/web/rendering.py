@@ -18,12 +18,13 @@ from provd.config.server_types import ServerTypes
 from provd.domain.errors import NotFound
 from provd.domain.health import Status
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
+from provd.domain.operations import kind_words
 from provd.domain.text.wording import capitalized, size
 from provd.store import activity
 from provd.store.database import Store, now
 from provd.web.http import assets
 from provd.web.json_views import NodeHealthView, View, activity_view, rfc3339
-from provd.web.words import kind_words, prose, state_words
+from provd.web.words import check_words, prose, source_words, state_words
 
 RECENT = 50
 """Maximum rows in short lists."""
@@ -154,6 +155,8 @@ def environment() -> Environment:
         "capitalized": capitalized,
         "state": state_words,
         "kind": kind_words,
+        "check": check_words,
+        "source": source_words,
         "prose": prose,
         "group": group,
         "place": place,

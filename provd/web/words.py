@@ -6,7 +6,6 @@ from markupsafe import Markup, escape
 
 from provd.domain.health import Status
 from provd.domain.lifecycle import State
-from provd.domain.operations import Kind
 
 STATES: dict[str, str] = {
     State.PXE_READY: "waiting for boot",
@@ -15,14 +14,12 @@ STATES: dict[str, str] = {
     Status.MAINTENANCE: "in maintenance",
 }
 
-KINDS: dict[str, str] = {
-    Kind.REJOIN: "join",
-    Kind.DECOMMISSION: "removal",
-    Kind.GUESTS: "guest recovery",
-    Kind.PROFILE: "profile update",
-    Kind.RETURN: "end of maintenance",
-    Kind.SELFTEST: "test installation",
-    Kind.WIPE: "disk erasure",
+CHECKS = {
+    "member": "node",
+    "members": "nodes",
+    "snapshot": "saved settings",
+    "cards": "network cards",
+    "nic": "network card",
 }
 
 
@@ -30,8 +27,13 @@ def state_words(state: str) -> str:
     return STATES.get(state, state)
 
 
-def kind_words(kind: str) -> str:
-    return KINDS.get(kind, kind)
+def check_words(name: str) -> str:
+    return CHECKS.get(name, name)
+
+
+def source_words(name: str) -> str:
+    """`Saved settings 12` for `snapshot-12`."""
+    return name.replace("snapshot", "saved settings").replace("-", " ").capitalize()
 
 
 def prose(text: str) -> Markup:

@@ -52,7 +52,7 @@ function say(id, result, sentence) {
 // What blocks the rebuild and how to fix it, or else the warnings.
 function why(checks) {
   const blocking = checks.filter(({ result }) => result === "blocked" || result === "unknown");
-  if (blocking.some(({ name, result }) => name === "guests" && result === "blocked")) return "It has guests. Rebuild it on its own page, or renew the cluster: both move them first.";
+  if (blocking.some(({ name, result }) => name === "guests" && result === "blocked")) return "It has guests. Rebuild it on its own page, or rebuild the cluster: both migrate them first.";
   const warnings = checks.filter(({ result, note }) => result === "warning" && !note);
   return (blocking.length ? blocking.flatMap(({ message, advice }) => [message, advice]) : warnings.map(({ message }) => message))
     .filter(Boolean).join(" ");

@@ -69,7 +69,7 @@ export function wireReplace(id) {
       say("Reading its settings…");
       await attempt(async () => {
         await post(`/api/hosts/${id}/snapshots`, {});
-        say("The snapshot is up to date.");
+        say("The saved settings are up to date.");
       });
       await refresh();
     }

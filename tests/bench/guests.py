@@ -32,7 +32,9 @@ def main():
         movable = sum(not one.obstacle for one in parse_migrations(Answers(output, node), some).each)
         took = time.monotonic() - began
         used = sum(60 * int(m) + float(s) for m, s in re.findall(r"(\d+)m([\d.]+)s", output.splitlines()[-1]))
-        print(f"{len(some)} guests, {movable} can move: {took:.1f} s, {used:.2f} s of the node's processor")
+        print(
+            f"{len(some)} guests, {movable} can migrate: {took:.1f} s, {used:.2f} s of the node's processor"
+        )
 
 
 if __name__ == "__main__":

@@ -26,8 +26,8 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
 
         # A container must restart to move. Overriding that would give it up.
         page.locator("#open-rebuild").click()
-        expect(dialog.get_by_label("Move its guests")).to_be_checked()
-        expect(dialog.get_by_label("Move its guests")).to_be_in_viewport()
+        expect(dialog.get_by_label("Migrate its guests")).to_be_checked()
+        expect(dialog.get_by_label("Migrate its guests")).to_be_in_viewport()
         expect(page.locator("#rebuild-plan")).to_contain_text("pve3 leaves the cluster")
         expect(go).to_be_disabled()
         dialog.get_by_label("may restart").check()
@@ -45,7 +45,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
         page.keyboard.press("Escape")
         page.locator("#open-rebuild").click()
         expect(page.locator("#rebuild-lost")).to_have_count(0)
-        expect(dialog.get_by_label("Move its guests")).to_be_checked()
+        expect(dialog.get_by_label("Migrate its guests")).to_be_checked()
 
         # A guest that cannot move is given up alone.
         with lab.world.cluster.edit() as state:
@@ -69,7 +69,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
             state.guests = [Guest(vmid=100, node="pve3", name="files")]
         choose(page, "Remove…")
         dialog.get_by_label("Also remove it from the cluster").check()
-        expect(page.locator("#removal")).to_contain_text("Its guests move to other nodes: 100 files")
+        expect(page.locator("#removal")).to_contain_text("Its guests migrate to other nodes: 100 files")
         assert not is_valid(dialog)
         dialog.get_by_label("Also erase all its disks").check()
         expect(dialog.get_by_label("To erase, type pve3")).to_be_visible()

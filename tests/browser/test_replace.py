@@ -24,8 +24,8 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
         lab.call("POST", "/api/cluster")
         page = visit(lab, motion="reduce")
         open_page(page, f"/hosts/{host['id']}")
-        page.get_by_role("button", name="Take one now").click()
-        expect(page.locator("#snapshot-changes")).to_contain_text("the first one")
+        page.get_by_role("button", name="Save them now").click()
+        expect(page.locator("#snapshot-changes")).to_contain_text("for the first time")
 
         lab.do(lab.world.power_off, old)
         lab.boot(new.mac)

@@ -19,5 +19,5 @@ async def test_another_sealing_key(tmp_path: Path) -> None:
     lost = CreatedCluster(name="lab", first_host=None, sealed_key=sealed)
     with open_store(tmp_path / "provd.db") as store:
         await store.write(lambda db: created_cluster.put(db, lost))
-        with pytest.raises(ConfigError, match=r"another sealing key. Restore sealing.key"):
+        with pytest.raises(ConfigError, match=r"another database key. Restore sealing.key"):
             cluster_access(ProxmoxSection(), store).check()

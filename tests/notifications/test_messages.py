@@ -53,7 +53,7 @@ def news(event: Event, of: Operation | None = None, number: int = 1) -> News:
         (
             news(Event.OPERATION_DONE, operation(Kind.DECOMMISSION, Outcome.DONE)),
             "pve3 was removed",
-            "The decommission took 12 min.",
+            "The removal took 12 min.",
             "/ops/7",
         ),
         (
@@ -174,8 +174,8 @@ def test_reports_certificates_that_were_not_renewed_in_time() -> None:
 @pytest.mark.parametrize(
     ("event", "title"),
     [
-        (Event.CLUSTER_RENEWAL_DONE, "The cluster was renewed"),
-        (Event.CLUSTER_RENEWAL_PAUSED, "The renewal of the cluster is paused"),
+        (Event.CLUSTER_RENEWAL_DONE, "The cluster was rebuilt"),
+        (Event.CLUSTER_RENEWAL_PAUSED, "The rebuild of the cluster is paused"),
     ],
 )
 def test_a_renewal_has_its_own_titles(event, title):

@@ -135,7 +135,7 @@ async def test_damage_is_reported_as_such_and_healed_by_the_next_snapshot(member
     await parts.old_system.snapshots.verify()
     assert parts.store.read(parts.sealed_values.check).result is Result.OK
     assert "damaged: 1 of" in parts.store.read(parts.sealed_values.check_damage).message
-    assert "another sealing key" in parts.store.read(SealedValues(Seal(bytes(32))).check).message
+    assert "another database key" in parts.store.read(SealedValues(Seal(bytes(32))).check).message
     await member.take()
     assert [(await parts.old_system.open(one)).read("etc/hosts") for one in member.history()] == ["one"] * 2
     assert parts.store.read(parts.sealed_values.check_damage) is None
@@ -151,7 +151,7 @@ async def test_a_replacement_passes_over_a_damaged_snapshot(member):
     facts = await parts.replace_starter.reader.collect(member.host.id, ReplaceRequest())
     assert facts.old.read("etc/hosts") == "one"
     check = checks.snapshot(facts)
-    assert (check.result, "in snapshot 2, " in check.message) == (Result.WARNING, True)
+    assert (check.result, "in the saved settings 2, " in check.message) == (Result.WARNING, True)
     assert [one.damaged for one in member.history()] == [True, False]
 
 

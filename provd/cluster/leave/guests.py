@@ -38,7 +38,7 @@ SHUTDOWN_SECONDS = 300.0
 SETTLE_SECONDS = 120.0
 """How long HA may take to act on a request, and a new member to activate its storages."""
 
-MOVE_IT = "Move it yourself, with `qm migrate` or `pct migrate` on its node. Then try again."
+MOVE_IT = "Migrate it yourself, with `qm migrate` or `pct migrate` on its node. Then try again."
 STOP_IT = "provd never forces a guest to stop. Run `qm stop` or `pct stop` on its node, then try again."
 
 
@@ -110,7 +110,7 @@ class GuestMigration:
         try:
             everything = await self._admin.guests(context.password, avoid=context.node)
         except ClusterFailed as exc:
-            raise context.incomplete(Event.GUEST_STAYS, f"the guests did not move back: {exc}") from exc
+            raise context.incomplete(Event.GUEST_STAYS, f"the guests did not migrate back: {exc}") from exc
         failures = []
         for guest in (one for one in everything if one.vmid in moved):
             try:
@@ -220,12 +220,12 @@ class GuestMigration:
                     raise _not_migrated(guest, f"it is stopped now: {errors_in(done.stdout)}")
                 if done.exit_status != 0:
                     return errors_in(done.stdout) or f"exit status {done.exit_status}"
-                return "" if await self._moves(context, guest) else "HA did not move it"
+                return "" if await self._moves(context, guest) else "HA did not migrate it"
         except SshFailed as exc:
             raise _not_migrated(guest, str(exc)) from exc
         except trio.TooSlowError as exc:
             raise DeadlinePassed(
-                f"{named(guest)} did not move to {target} within two hours", advice=[MOVE_IT]
+                f"{named(guest)} did not migrate to {target} within two hours", advice=[MOVE_IT]
             ) from exc
 
     async def _moves(self, context: OperationContext, guest: Guest) -> bool:
@@ -251,9 +251,9 @@ async def _unless(objection: Objection, placement: Placement) -> Placement:
 def _require_places(placements: Sequence[Placement], *, may_restart: bool) -> None:
     excuses = {Way.STAYS: ""}
     if not may_restart:
-        excuses[Way.RESTARTS] = "it must restart to move, which was not allowed, because "
+        excuses[Way.RESTARTS] = "it must restart to migrate, which was not allowed, because "
     problems = [
-        f"{named(one.guest)} cannot move away from {one.guest.node}: {excuses[one.way]}{one.reason}"
+        f"{named(one.guest)} cannot migrate away from {one.guest.node}: {excuses[one.way]}{one.reason}"
         for one in placements
         if one.way in excuses
     ]

@@ -54,7 +54,7 @@ class ClusterLeave:
         node, left, given_up = context.node, "", context.safeguards.given_up
         await self._admin.set_maintenance(node, on=True)
         await context.report(
-            Event.MAINTENANCE_STARTED, f"{node} is in HA maintenance: HA moves its services away"
+            Event.MAINTENANCE_STARTED, f"{node} is in HA maintenance: HA migrates its services away"
         )
         with trio.move_on_after(DRAIN_SECONDS):
             pauses = Pauses(POLL_SECONDS)
@@ -70,12 +70,12 @@ class ClusterLeave:
             stay = ", ".join(f"{one}, given up" if one.vmid in given_up else str(one) for one in found)
             await context.report(
                 Event.MAINTENANCE_DRAINED,
-                f"HA moves only started services. These stay on {node}: {stay}"
+                f"HA migrates only started services. These stay on {node}: {stay}"
                 if stay
-                else f"HA moved all services away from {node}",
+                else f"HA migrated all services away from {node}",
             )
             return
-        raise DeadlinePassed(f"HA did not move {left} away from {node} within an hour")
+        raise DeadlinePassed(f"HA did not migrate {left} away from {node} within an hour")
 
     # --- out of the cluster ---
 

@@ -46,9 +46,9 @@ class TemporaryKeys:
             try:
                 self._seal.open(sealed.sealed, _seal_context(operation.id))
             except StoreError as exc:
-                started = f"{operation.kind} {operation.id} of {operation.hostname} was started"
+                started = f"{operation.noun} {operation.id} of {operation.hostname} was started"
                 raise ConfigError(
-                    f"{started} with another sealing key", advice=[RESTORE_KEY, KEY_IS_LOST]
+                    f"{started} with another database key", advice=[RESTORE_KEY, KEY_IS_LOST]
                 ) from exc
 
     def check(self, context: OperationContext) -> None:

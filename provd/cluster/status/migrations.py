@@ -238,7 +238,7 @@ def _machine(
     not_live = [name for name, device in mapped.items() if not device.get("live-migration")]
     obstacles, reasons = [], [f"it uses {name}" for name in (*_ONLY_LIVE.intersection(devices), *not_live)]
     if said.running and fixed:
-        obstacles.append(f"it uses {', '.join(fixed)} of {guest.node}: shut it down, then it can move")
+        obstacles.append(f"it uses {', '.join(fixed)} of {guest.node}: shut it down, then it can migrate")
     for disk in said.local_disks:
         if disk.cdrom and not disk.is_cloudinit:
             obstacles.append(f"{disk.volid} is in its CD drive: eject it")
@@ -304,7 +304,7 @@ def _fixed_volumes(
             yield f"it uses the disk {volume} of {guest.node}: detach it, or mark it as shared"
             continue
         if re.search(r":(?:\d+/)?base(?:vol)?-\d+-[^/]+/", volume):
-            yield f"{volume} is a linked clone: move it yourself"
+            yield f"{volume} is a linked clone: migrate it yourself"
         elif (named := _OWNER.search(volume)) and (owner := int(named[1] or named[2])) != guest.vmid:
             yield f"{volume} belongs to guest {owner}: detach it, or move it to a shared storage"
         stays = volume.partition(":")[0] not in copies_snapshots and not volume.endswith(".qcow2")

@@ -17,8 +17,8 @@ Refusals = Mapping[tuple[int, str], str]
 
 class Way(StrEnum):
     MOVES = "moves"
-    RESTARTS = "restarts to move"
-    STAYS = "cannot move"
+    RESTARTS = "restarts to migrate"
+    STAYS = "cannot migrate"
 
 
 @frozen

@@ -107,13 +107,13 @@ class MemberOptions(Protocol):
     def shut_down_guests(self) -> bool: ...
 
 
-ROLLED = {Kind.REBUILD: "renewed", Kind.UPDATE: "updated", Kind.RESTART: "restarted"}
+ROLLED = {Kind.REBUILD: "rebuilt", Kind.UPDATE: "updated", Kind.RESTART: "restarted"}
 """The kinds that a renewal can have, each with what becomes of the cluster."""
 
 
 def title_of(kind: Kind) -> str:
     """What messages call a renewal with this kind of operation."""
-    return f"the {'renewal' if kind is Kind.REBUILD else kind} of the cluster"
+    return f"the {kind} of the cluster"
 
 
 @frozen(kw_only=True)

@@ -92,9 +92,9 @@ def check_cards(cards: Mapping[str, Mac], old: Sequence[Link], new: Sequence[Lin
     for name, mac in cards.items():
         if name not in names:
             known = ", ".join(sorted(names)) or "none"
-            raise Invalid(f"the old system had no card {name[:40]!r}. It had: {known}", "cards")
+            raise Invalid(f"the old system had no network card {name[:40]!r}. It had: {known}", "cards")
         if macs.count(mac) > 1:
-            raise Invalid(f"the card {mac} can take only one name", "cards")
+            raise Invalid(f"the network card {mac} can take only one name", "cards")
         if new is not None and all(one.mac != mac for one in new):
             known = ", ".join(one.described for one in new)
-            raise Invalid(f"the new machine has no card {mac}. It has: {known}", "cards")
+            raise Invalid(f"the new machine has no network card {mac}. It has: {known}", "cards")

@@ -71,7 +71,7 @@ class Schedule:
         allowed = {
             "nodes restart if needed": True,
             "guests that cannot migrate live may restart": self.restart_guests,
-            "guests that cannot move may be shut down": self.shut_down_guests,
+            "guests that cannot migrate at all may be shut down": self.shut_down_guests,
         }
         return ", ".join(words for words, chosen in allowed.items() if chosen)
 
@@ -148,7 +148,7 @@ def suspension(failures: Sequence[Operation]) -> str:
     """
     return listed(
         [
-            f"{one.kind} {one.id} of {one.hostname} "
+            f"{one.noun} {one.id} of {one.hostname} "
             f"{'was cancelled' if one.outcome is Outcome.CANCELLED else 'failed'}"
             for one in failures
         ]

@@ -75,7 +75,7 @@ class PowerControl:
                 f"the installer is writing to the disks of {host.hostname}. Cancel the rebuild first"
             )
         if action in CUTS_POWER and self.fleet.store.read(lambda db: wipes.is_erasing(db, host.id)):
-            raise Conflict(f"the disks of {host.hostname} are being erased. Cancel the wipe first")
+            raise Conflict(f"the disks of {host.hostname} are being erased. Cancel the erasure first")
         failures = []
         for driver in self.drivers(host):
             try:

@@ -18,7 +18,7 @@ def _start_wipe(
     check_can_go(host, services.protection)
     services.disk_wipe.prepare(change, host, operation, options)
     services.disk_wipe.offer(change, host, operation)
-    message = f"wipe started by {operation.started_by}"
+    message = f"disk erasure started by {operation.started_by}"
     change.note(NewActivity(event=Event.WIPE_STARTED, message=message, host_id=host.id))
 
 

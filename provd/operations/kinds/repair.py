@@ -64,7 +64,7 @@ NEEDS_KEY = (
 def why_no_repair(access: ClusterAccess, host: Host, owed: frozenset[str]) -> str:
     """Empty: a repair can start."""
     if not any(step.name in owed for step in REPAIRS):
-        return f"{host.hostname} has no leftover that provd can repair"
+        return f"{host.hostname} has no unfinished step that provd can repair"
     if host.state is State.FAILED:
         first = "retry from join" if host.retry_until is not None else "rebuild or replace it"
         return f"{host.hostname} has failed: {first}, which also resolves this. If it works, mark it as ready"

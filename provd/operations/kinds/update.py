@@ -31,7 +31,7 @@ def _start(
     updates.begin(
         change.db, operation.id, may_restart=options.may_restart, shut_down_guests=options.shut_down_guests
     )
-    message = f"{operation.kind} started by {operation.started_by}"
+    message = f"{operation.noun} started by {operation.started_by}"
     change.note(NewActivity(event=STARTED[operation.kind], message=message, host_id=host.id))
 
 

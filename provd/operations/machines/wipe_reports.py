@@ -56,7 +56,7 @@ class WipeReports:
             case "erasing":
                 await self._progress(active, body.decode(errors="replace"))
                 return "noted\n"
-        raise MachineRefused(f"{kind!r} is not a report of a wipe")
+        raise MachineRefused(f"{kind!r} is not a report of a disk erasure")
 
     # --- before anything is erased ---
 
@@ -101,7 +101,7 @@ class WipeReports:
 
         answer = await self.fleet.change(write)
         if host.id in self.fleet.disarmed:  # cancelled or paused meanwhile
-            raise MachineRefused(f"{operation.kind} {operation.id} has ended")
+            raise MachineRefused(f"{operation.noun} {operation.id} has ended")
         return answer
 
     def check_machine(self, host: Host, info: LiveInfo, address: str) -> None:

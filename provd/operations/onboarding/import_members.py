@@ -158,7 +158,9 @@ class MemberImporter:
             else management_card(await read_interfaces(member, node.name), links, str(node.address))
         )
         if card is None:
-            raise ClusterFailed("its management card is unclear: register it by the MAC address of that card")
+            raise ClusterFailed(
+                "its management network card is unclear: register it by the MAC address of that card"
+            )
         repositories = None
         if running is not None:
             async with self.admin.open_node(node.name) as session:

@@ -69,7 +69,7 @@ async def _confirm_empty(context: Context) -> str:
 
 
 WAIT_FOR_TURN = Step(name="wait_for_turn", title="Wait for other nodes", do=_wait_for_turn)
-MOVE_RUNNING_GUESTS = evolve(guests.MOVE_GUESTS, title="Move its running guests away")
+MOVE_RUNNING_GUESTS = evolve(guests.MOVE_GUESTS, title="Migrate its running guests away")
 HOLD_CEPH = Step(
     name=WAITS_FOR_CEPH,
     title="Set noout in Ceph",

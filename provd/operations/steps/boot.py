@@ -21,7 +21,7 @@ from provd.store.machines import disk_selections
 
 def offer_installer(services: Services, change: Change, host: Host, operation: Operation) -> None:
     message = (
-        f"{operation.kind} started by {operation.started_by}: the installer will be offered to {host.mac}"
+        f"{operation.noun} started by {operation.started_by}: the installer will be offered to {host.mac}"
     )
     change.offer_installer(host.id, services.deadlines.installer_end(host, operation, change.at), message)
 

@@ -87,7 +87,7 @@ def _maintenance_on_cancel(context: Context) -> Iterator[str]:
     if context.has_left:
         yield f"{context.node} stays in HA maintenance, and its services stay on other nodes."
     else:
-        yield f"provd ends the HA maintenance of {context.node}: HA may move services back to it."
+        yield f"provd ends the HA maintenance of {context.node}: HA may migrate services back to it."
 
 
 async def _move(context: Context) -> None:
@@ -116,7 +116,7 @@ START_MAINTENANCE = Step(
     on_cancel=_maintenance_on_cancel,
 )
 MOVE_GUESTS = Step(
-    name="move_guests", title="Move its guests away", do=_move, when=_moves, on_cancel=_guests_on_cancel
+    name="move_guests", title="Migrate its guests away", do=_move, when=_moves, on_cancel=_guests_on_cancel
 )
 END_MAINTENANCE = Step(
     name="end_maintenance",
@@ -127,7 +127,7 @@ END_MAINTENANCE = Step(
 END_MAINTENANCE_AND_WAIT = evolve(END_MAINTENANCE, do=_end_maintenance_and_wait)
 RETURN_GUESTS = Step(
     name=leftovers.RETURN_GUESTS,
-    title="Move its guests back",
+    title="Migrate its guests back",
     do=_return,
     when=lambda it: it.joins and (_moves(it) or leftovers.RETURN_GUESTS in it.owed),
 )

@@ -82,7 +82,7 @@ class LastNode:
         snapshot = context.fleet.store.read(lambda db: snapshots.find(db, self.revival.snapshot_id))
         saved = await open_cluster_files(context.services.old_system, snapshot) if snapshot else None
         if saved is None:
-            cause = f"Snapshot {self.revival.snapshot_id} with the cluster's configuration cannot be read."
+            cause = f"The cluster's files in the saved settings {self.revival.snapshot_id} cannot be read."
             raise JoinFailed(cause, advice=["Replace the host again."])
         old = await context.services.old_system.settings(context, context.snapshot)
         if old is None:

@@ -70,7 +70,7 @@ async def _take(context: Context) -> str:
         await context.include(STOP_CEPH.name, START_CEPH.name)
     if source.id == own.id:
         return f"{len(settings.files)} files"
-    older = f"this system is only half restored, so provd restores the snapshot of {source.taken_at:%Y-%m-%d}"
+    older = f"this system is only half restored, so it gets the settings saved on {source.taken_at:%Y-%m-%d}"
     await context.report(Event.SETTINGS_SAVED, older, Level.WARNING)
     return older
 

@@ -140,8 +140,7 @@ def release(facts: Facts) -> Check | None:
         )
     return warning(
         "release",
-        f"Proxmox VE {facts.image} is {age} than all other nodes. Migration may only work in one "
-        "direction.",
+        f"Proxmox VE {facts.image} is {age} than all other nodes. Migration may only work in one direction.",
         evidence,
         f"Import an image of Proxmox VE {max(majors)} and make it the default.",
     )

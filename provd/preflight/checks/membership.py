@@ -38,7 +38,8 @@ def other_member(name: str, lookup: Lookup) -> Check | None:
     result = unknown if any(_is_in_use(survey, one) for one in lookup.unread) else warning
     return result(
         NAME,
-        f"provd could not read the network cards of {listed(lookup.unread)}, so {name} may be in the cluster.",
+        f"provd could not read the network cards of {listed(lookup.unread)}, so {name} may be in the "
+        "cluster.",
         "; ".join(f"{member}: {reason}" for member, reason in lookup.unread.items()),
         "Let provd read each node once while it runs, or make sure that this is another machine.",
     )

@@ -68,7 +68,7 @@ def profile(facts: Facts) -> Check:
     interfaces, cards = facts.profile.network, _cards(facts)
     old = facts.restoration.plan
     if old is not None and old.has_network:
-        return ok("network", "The host gets its network files and the names of its cards back.")
+        return ok("network", "The host gets its network files and the names of its network cards back.")
     if interfaces is None:
         return ok("network", "The host gets the bridge vmbr0 with its management interface.", "no profile")
     if facts.comeback.unread:

@@ -12,7 +12,9 @@ def system(facts: Facts) -> Check | None:
         return None
     if not facts.member.online:
         message = f"{facts.name} is offline, so provd cannot look for backups and key files on its disks."
-        advice = "If it still starts, start it and check again. If it is dead, replace it from its snapshot."
+        advice = (
+            "If it still starts, start it and check again. If it is dead, replace it from its saved settings."
+        )
         return warning("system", message, advice=advice)
     if not facts.credentials.ssh_key:
         message = f"Without an SSH key, provd cannot look for key files of encrypted disks on {facts.name}."

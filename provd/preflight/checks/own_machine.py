@@ -27,7 +27,7 @@ def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Ch
         message = f"{facts.own_guest}, which is shut down. {facts.name} restarts and starts it without provd."
         yield warning("provd", f"{message} {_RESUME}")
     elif facts.own_guest:
-        yield ok("provd", f"{facts.own_guest}. It moves to another node first.")
+        yield ok("provd", f"{facts.own_guest}. It migrates to another node first.")
     gateways = own_machine.gateway_macs() if plan.shut_down else frozenset()
     if routers := [
         one.label

@@ -12,7 +12,7 @@ def own_guest(facts: Facts) -> Check | None:
         return None
     moving = guests(facts.absence, facts)
     if facts.drains and moving is not None and not moving.blocks:
-        return warning("provd", f"{facts.own_guest}. It moves to another node first.")
+        return warning("provd", f"{facts.own_guest}. It migrates to another node first.")
     return impossible("provd", f"{facts.own_guest}.", advice=MOVE_FIRST)
 
 

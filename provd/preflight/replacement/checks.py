@@ -71,7 +71,9 @@ def access(facts: ReplacementFacts) -> Check | None:
         message = "The cluster does not respond, and provd has no saved configuration of it with this node."
         return impossible("member", message, advice="Start a node, and run `provd cluster check`.")
     if facts.member is None and facts.snapshot is None:
-        return impossible("member", f"{facts.name} has never been in the cluster.", advice="Rebuild it instead.")
+        return impossible(
+            "member", f"{facts.name} has never been in the cluster.", advice="Rebuild it instead."
+        )
     if not facts.newcomer.credentials.ssh_key:
         message = "provd needs its own SSH key to give the cluster a new corosync key."
         return impossible("member", message, advice="Set credentials.cluster_ssh_key_file.")
@@ -143,20 +145,23 @@ def new_key(facts: ReplacementFacts) -> Check | None:
 
 def snapshot(facts: ReplacementFacts) -> Check:
     if facts.snapshot is None or facts.old is None:
-        problem = f"cannot be read: {facts.unread}" if facts.unread else "is missing"
+        problem = f"cannot be read: {facts.unread}" if facts.unread else "are missing"
         return blocked(
             "snapshot",
-            f"The snapshot of {facts.name} {problem}. It would get only its name, node ID and profile back.",
+            f"The saved settings of {facts.name} {problem}. It would get only its name, node ID and "
+            "profile back.",
             advice="Before you override this, set its option `address` and the `network` of its profile.",
         )
     age = duration(max(0, (facts.newcomer.at - facts.snapshot.taken_at).total_seconds()))
-    gets = f"{facts.name} gets the settings of snapshot {facts.snapshot.id}, saved {age} ago."
+    gets = f"{facts.name} gets the saved settings {facts.snapshot.id}, from {age} ago."
     if facts.unread:
-        message = f"{gets} It is the newest readable one: {facts.unread}."
+        message = f"{gets} They are the newest readable ones: {facts.unread}."
         return warning("snapshot", message, advice="Repeat later changes on the new system.")
     if facts.snapshot.lost:
-        message = f"{gets} It lacks essential files of the one before: {listed(facts.snapshot.lost)}."
-        return warning("snapshot", message, advice="To get them back, choose an older one with `--snapshot`.")
+        message = f"{gets} They lack essential files of those before: {listed(facts.snapshot.lost)}."
+        return warning(
+            "snapshot", message, advice="To get them back, choose older ones with `--saved-settings`."
+        )
     return ok("snapshot", gets)
 
 
@@ -166,9 +171,9 @@ def settings(facts: ReplacementFacts) -> Check | None:
     if lists is None:
         return None
     if lost := [str(item) for item in lists.lost if not item.is_usual]:
-        message = f"This does not come back from the snapshot. {'. '.join(lost)}."
+        message = f"This does not come back from the saved settings. {'. '.join(lost)}."
         return warning("settings", message, advice="If the old system disk can still be read, keep it.")
-    return ok("settings", f"provd found no setting or data of {facts.name} that the snapshot lacks.")
+    return ok("settings", f"provd found no setting or data of {facts.name} that the saved settings lack.")
 
 
 def cards(facts: ReplacementFacts) -> Check | None:
@@ -179,23 +184,29 @@ def cards(facts: ReplacementFacts) -> Check | None:
     advice = (
         "Choose another mapping."
         if seen
-        else "Inspect the machine first, or enter the addresses of its cards."
+        else "Inspect the machine first, or enter the addresses of its network cards."
     )
     configured = None if isinstance(newcomer.plan, str) else newcomer.plan.management_nic
     ports = sorted(network.management_ports(facts.old) & {one.name for one in facts.old_cards})
     carriers = [facts.cards[name] for name in ports if name in facts.cards]
     if ports and not configured and newcomer.host.mac not in carriers:
-        message = f"The installer sets the address up on the boot card, so that must be {' or '.join(ports)}."
-        return blocked("cards", message, mapping, "Choose another mapping, or let it boot from another card.")
+        message = f"The installer uses the network card that boots, so that must be {' or '.join(ports)}."
+        return blocked(
+            "cards", message, mapping, "Choose another mapping, or let it boot from another network card."
+        )
     if missing := sorted(network.used_cards(facts.old) - facts.cards.keys()):
-        message = f"No card takes the name {listed(missing)}, which the network of {facts.name} uses."
+        message = f"No network card takes the name {listed(missing)}, which the network of {facts.name} uses."
         return blocked("cards", message, mapping, advice)
     if configured and carriers:
-        message = f"The card {carriers[0]} must be {configured} in the installer, as the server type says."
+        message = (
+            f"The network card {carriers[0]} must be {configured} in the installer, as the server type says."
+        )
         return warning("cards", message, mapping, "Otherwise choose a server type without management_nic.")
     if seen is None and len(facts.cards) > 1:
-        return warning("cards", "provd has not seen the cards of this machine.", mapping, "Inspect it first.")
-    return ok("cards", f"{mapping}. Connect each card to the network of its name.")
+        return warning(
+            "cards", "provd has not seen the network cards of this machine.", mapping, "Inspect it first."
+        )
+    return ok("cards", f"{mapping}. Connect each network card to the network of its name.")
 
 
 def disks(facts: ReplacementFacts) -> Check | None:

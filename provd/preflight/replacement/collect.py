@@ -193,7 +193,7 @@ async def _open(
         except StoreUnavailable:
             raise
         except (StoreError, ProfileFailed) as exc:
-            unread = unread or f"in snapshot {snapshot.id}, {exc}"
+            unread = unread or f"in the saved settings {snapshot.id}, {exc}"
     return next(iter(choices), None), None, unread
 
 
@@ -248,4 +248,4 @@ def _snapshots(db: Db, host: Host, wanted: int | None) -> Sequence[Snapshot]:
         if one.id == wanted:
             return [one]
     known = ", ".join(str(one.id) for one in kept) or "none"
-    raise Invalid(f"{host.hostname} has no snapshot {wanted}. It has: {known}", "snapshot")
+    raise Invalid(f"{host.hostname} has no saved settings {wanted}. It has: {known}", "snapshot")

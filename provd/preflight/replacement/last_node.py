@@ -71,7 +71,7 @@ async def read_last_node(
 
 def _why_not(snapshot: Snapshot, files: ClusterFiles | None, host: Host) -> str:
     if files is None:
-        return f"The newer snapshot {snapshot.id} has none that can be read."
+        return f"The newer saved settings {snapshot.id} have none that can be read."
     return f"A newer one is of a cluster without {host.hostname}: replace {listed(files.nodes)} first."
 
 
@@ -141,7 +141,7 @@ def configuration(last: LastNode, at: datetime) -> Check:
         return blocked("cluster configuration", f"{message} {last.passed_over}", advice=advice)
     if held := " ".join(held_back(last.files)):
         return warning("cluster configuration", f"{message} {held}", advice="The host's page reminds you.")
-    return ok("cluster configuration", message, f"from snapshot {last.revival.snapshot_id}")
+    return ok("cluster configuration", message, f"from the saved settings {last.revival.snapshot_id}")
 
 
 def held_back(files: ClusterFiles) -> Iterator[str]:

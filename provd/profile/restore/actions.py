@@ -238,7 +238,7 @@ async def restore_network(run: Run, plan: Plan) -> str:
         await _await_rename(run)
         new = await read_settings(run, Detail.FILES)
         if network.renames(plan.card_names, new):
-            raise ProfileFailed(f"the cards {shown(names)} did not get their old names")
+            raise ProfileFailed(f"the network cards {shown(names)} did not get their old names")
     else:
         await _write(run, plan, links)
     if files := _missing(plan, new, lambda _, topic: topic is Topic.INTERFACES):

@@ -89,7 +89,7 @@ def forecast(plan: Plan, release: str) -> Forecast:
         _unreadable(plan, found)
     elif "provd/stock" not in plan.old.entries:
         found.lost.append(
-            Item("all data outside /etc, /root, /home and /usr/local, which this snapshot does not list")
+            Item("all data outside /etc, /root, /home and /usr/local, which these saved settings do not list")
         )
     for fate in Fate:
         found.of(fate).sort(key=lambda item: item.is_usual)
@@ -122,9 +122,9 @@ def _network(plan: Plan, found: Forecast) -> None:
         _add(
             found.lost, "network settings", _lost_lines(plan, [one for one in stanzas if one.name in planned])
         )
-    _add(found.comes_back, "card names", plan.card_names.values())
+    _add(found.comes_back, "names of network cards", plan.card_names.values())
     unpinned = [name for mac, name in network.cards(plan.old).items() if mac not in plan.card_names]
-    _add(found.changes, "cards that get their names from the new system", unpinned)
+    _add(found.changes, "network cards that get their names from the new system", unpinned)
     _add(found.comes_back, "SDN", sorted(sdn))
 
 
@@ -344,7 +344,7 @@ def _unreadable(plan: Plan, found: Forecast) -> None:
         breaks=True,
     )
     if plan.has_network and not plan.card_names:
-        found.lost.append(Item("the names of the cards, which the network files need", breaks=True))
+        found.lost.append(Item("the names of the network cards, which the network files need", breaks=True))
     named = [
         f"/{pattern}"
         for pattern, topic in paths.references(plan.old).items()

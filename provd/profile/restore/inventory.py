@@ -55,7 +55,7 @@ MODIFIED = "changed files of packages"
 DATA = "other data on the system disk"
 MOUNTED = "data that containers mount"
 COVERED = "files on the system disk that a mount hides"
-GUEST_DISKS = "disks of its guests, if they can move"
+GUEST_DISKS = "disks of its guests, if they can migrate"
 
 _OWN = Thing("logs, temporary files and state of the old installation", Fate.ARCHIVE, is_usual=True)
 _CACHE = Thing("caches, keys of the cluster, and files that the new system creates", Fate.LOST, is_usual=True)

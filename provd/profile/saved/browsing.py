@@ -58,19 +58,29 @@ def name_of(saved: Saved) -> str:
     return f"{kind_of(saved)}-{saved.id}"
 
 
+def label_of(saved: Saved) -> str:
+    """The name that people read and type."""
+    return name_of(saved).replace("snapshot", "settings")
+
+
+def from_label(name: str | None) -> str | None:
+    return name and name.replace("settings", "snapshot")
+
+
 def sources(files: SavedFiles, host: Host, name: str | None) -> list[Saved]:
     """`name` is one such as `archive-3`, a kind such as `snapshot`, or None for all. Raises `NotFound`.
 
     Archives come first: a later snapshot can have the new system's default in the place of a forgotten file.
     """
-    kind = name and name.partition("-")[0]
+    wanted = from_label(name)
+    kind = wanted and wanted.partition("-")[0]
     found: list[Saved] = [
         *(files.archives(host) if kind in (None, "archive") else ()),
         *(files.snapshots(host) if kind in (None, "snapshot") else ()),
     ]
-    if chosen := [one for one in found if name in (kind, name_of(one))]:
+    if chosen := [one for one in found if wanted in (kind, name_of(one))]:
         return chosen
-    raise NotFound(f"{host.hostname} has no {one_line(name or 'archive or snapshot')}")
+    raise NotFound(f"{host.hostname} has no {one_line(name or 'saved files')}")
 
 
 @contextmanager
@@ -78,10 +88,10 @@ def naming_damage(saved: Saved) -> Iterator[None]:
     try:
         yield
     except OtherSealingKey as exc:
-        raise OtherSealingKey(f"{name_of(saved)} cannot be read: {exc}. Put that key back") from exc
+        raise OtherSealingKey(f"{label_of(saved)} cannot be read: {exc}. Put that key back") from exc
     except (ContentDamaged, ProfileFailed) as exc:
         message = (
-            f"{name_of(saved)} cannot be read: {exc}. Download its other files, or choose another source"
+            f"{label_of(saved)} cannot be read: {exc}. Download its other files, or choose another source"
         )
         raise ContentDamaged(message) from exc
 
@@ -95,7 +105,7 @@ async def find(
             listing = await _list(files, saved, path, after, limit)
         if listing.item.entry or listing.children or listing.has_more or listing.item.files:
             return listing
-    where = name_of(among[0]) if len(among) == 1 else "the saved files"
+    where = label_of(among[0]) if len(among) == 1 else "the saved files"
     similar = listed([f"/{escaped(one)}" for one in await _named_like(files, among, path)], MOST_SIMILAR)
     raise NotFound(f"/{escaped(path)} is not in {where}" + (similar and f". These have its name: {similar}"))
 

@@ -14,7 +14,7 @@ from provd.domain.text import wording
 from provd.domain.text.file_names import escaped
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.restore.archive import Entry
-from provd.profile.saved.browsing import find, kind_of, name_of, naming_damage, sources
+from provd.profile.saved.browsing import find, from_label, kind_of, label_of, name_of, naming_damage, sources
 from provd.profile.saved.reading import Saved, SavedFiles
 
 LARGEST_TEXT = 1 << 20
@@ -53,20 +53,20 @@ async def changes(
     async def chosen(name: str | None) -> Saved:
         """One that is named need not have the file."""
         among = sources(files, host, name)
-        return among[0] if name == name_of(among[0]) else (await find(files, among, path)).saved
+        return among[0] if from_label(name) == name_of(among[0]) else (await find(files, among, path)).saved
 
     new = await chosen(source)
     if against:
         versions = [await version(one) for one in (new, await chosen(against))]
     else:
-        among = sources(files, host, source if source == kind_of(new) else None)
+        among = sources(files, host, source if from_label(source) == kind_of(new) else None)
         among.sort(key=lambda one: one.taken_at, reverse=True)
-        if source == name_of(new):
+        if from_label(source) == name_of(new):
             versions = _comparable([await version(one) for one in among[among.index(new) :]], new)[:2]
         else:
             versions = _comparable([await version(one) for one in among], new)
     if all(one.entry is None or one.entry.is_directory for one in versions):
-        raise NotFound(f"/{escaped(path)} is not a file in {name_of(new)}")
+        raise NotFound(f"/{escaped(path)} is not a file in {label_of(new)}")
     if not (pairs := list(pairwise(versions))):
         return Changes(new, None)
     newer, older = next((pair for pair in pairs if pair[0].entry != pair[1].entry), pairs[0])
@@ -90,7 +90,7 @@ def compare(path: str, old: Version, new: Version) -> Changes:
         was, now = _attributes(before), _attributes(after)
         found = [f"{name}: {was[name]} → {now[name]}" for name in was if was[name] != now[name]]
     elif "archive" in (kind_of(old.saved), kind_of(new.saved)):
-        lacking = [f"{name_of(one.saved)} does not have this file" for one in (old, new) if not one.entry]
+        lacking = [f"{label_of(one.saved)} does not have this file" for one in (old, new) if not one.entry]
         return Changes(new.saved, old.saved, lacking)
     else:
         found = ["added" if new.entry else "removed"] if old.entry or new.entry else []

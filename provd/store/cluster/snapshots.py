@@ -43,7 +43,7 @@ def copy(db: Db, snapshot_id: int, operation_id: OperationId) -> int:
         (operation_id, snapshot_id),
     )
     if not cursor.rowcount:
-        raise NotFound(f"snapshot {snapshot_id} was deleted")
+        raise NotFound(f"the saved settings {snapshot_id} were deleted")
     return cursor.lastrowid or 0
 
 
@@ -100,7 +100,7 @@ def files(db: Db, snapshot_id: int) -> int | tuple[bytes, str]:
     """Its tree, or the sealed tar.gz file of an earlier release with its context. Raises `ContentDamaged`."""
     query = f"SELECT tree_id, sealed_archive, seal_context FROM snapshots WHERE id = ? AND {_HAS_FILES}"
     if (row := db.execute(query, (snapshot_id,)).fetchone()) is None:
-        raise ContentDamaged(f"snapshot {snapshot_id} was deleted")
+        raise ContentDamaged(f"the saved settings {snapshot_id} were deleted")
     tree: int | None = row["tree_id"]
     return tree if tree is not None else (row["sealed_archive"], row["seal_context"])
 

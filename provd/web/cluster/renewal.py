@@ -64,7 +64,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.get("")
     @endpoint
     async def show_renewal() -> RenewalStatus:
-        """Show the current renewal of the cluster, or else the last one."""
+        """Show the current rollout (an update, restart or rebuild of the cluster), or else the last one."""
         return {"renewal": renewal_view(parts)}
 
     @routes.post("")
@@ -92,27 +92,27 @@ def blueprint(parts: Parts) -> Blueprint:
     @routes.post("/pause")
     @endpoint
     async def pause_renewal() -> RenewalStatus:
-        """Start no further rebuild. The current one continues."""
+        """Start no further operation. The current one continues."""
         await renewer.pause(f"{g.actor} paused it", by_operator=True)
         return {"renewal": renewal_view(parts)}
 
     @routes.post("/resume")
     @endpoint
     async def resume_renewal() -> RenewalStatus:
-        """Continue. A host whose rebuild failed is rebuilt again."""
+        """Continue. An operation that has failed starts again."""
         await renewer.resume(g.actor)
         return {"renewal": renewal_view(parts)}
 
     @routes.delete("/hosts/<id:host_id>")
     @endpoint
     async def leave_host_out(host_id: HostId) -> None:
-        """Leave out a host that waits, or whose rebuild failed."""
+        """Leave out a host that waits, or whose operation failed."""
         await renewer.leave_out(host_id, g.actor)
 
     @routes.delete("")
     @endpoint
     async def end_renewal() -> None:
-        """End the renewal. The current rebuild continues."""
+        """End the rollout. The current operation continues."""
         await renewer.end(g.actor)
 
     return routes

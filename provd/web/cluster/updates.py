@@ -125,7 +125,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def update_host(
         host_id: HostId, body: UpdateRequest, *, dry_run: DryRun = False
     ) -> Accepted[OperationView] | MemberCheckView | Response:
-        """Install the updates of a node. If they need a restart, its guests move away and back.
+        """Install the updates of a node. If they need a restart, its guests migrate away and back.
 
         An update that is blocked gets status 409 with the blocking `checks`.
         """
@@ -149,7 +149,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def restart_host(
         host_id: HostId, body: RestartRequest, *, dry_run: DryRun = False
     ) -> Accepted[OperationView] | MemberCheckView | Response:
-        """Restart a node as an update would: its guests move away and back.
+        """Restart a node as an update would: its guests migrate away and back.
 
         A restart that is blocked gets status 409 with the blocking `checks`.
         """
@@ -174,7 +174,7 @@ def blueprint(parts: Parts) -> Blueprint:
     async def start_maintenance(
         host_id: HostId, body: MaintenanceRequest, *, dry_run: DryRun = False
     ) -> Accepted[OperationView] | MemberCheckView | Response:
-        """Move the guests of a node away, so that you can switch it off."""
+        """Migrate the guests of a node away, so that you can switch it off."""
         if not dry_run:
             return _started(await starter.start_maintenance(host_id, g.actor, body))
         report = (await starter.checks.start_maintenance(host_id, restart_guests=body.restart_guests)).report
@@ -216,7 +216,7 @@ def _outlook_view(outlook: Outlook, installs: str) -> OutlookView:
     interrupted = [
         f"{what}: {listed([one.label for one in guests], 10)}"
         for what, guests in (
-            ("Restarted to move", outlook.moved_with_restart),
+            ("Restarted to migrate", outlook.moved_with_restart),
             ("Off meanwhile", outlook.shut_down),
         )
         if guests

@@ -219,7 +219,9 @@ def blueprint(parts: Parts) -> Blueprint:
             password, erases = body.cluster_password, wipe is not None
             return _started(await parts.decommission_starter.start(host.id, password, g.actor, wipe=erases))
         if wipe is not None:
-            raise Invalid("needs cluster=remove. To erase the disks of another host, start a wipe", "wipe")
+            raise Invalid(
+                "needs cluster=remove. To erase the disks of another host, start a disk erasure", "wipe"
+            )
         if cluster is None and await parts.decommission_starter.is_member(host):
             raise Conflict(
                 f"{host.hostname} is in the cluster: set cluster=remove to also remove it from the "

@@ -37,7 +37,6 @@ from provd.web.json_views import View, activity_view, operation_view
 from provd.web.operations.leftovers import leftovers_view
 from provd.web.operations.wipe import certificates
 from provd.web.rendering import RECENT, Pages
-from provd.web.words import kind_words
 
 DISCOVERIES = (
     ("", "Named in the DHCP offer (default)"),
@@ -203,7 +202,7 @@ def notes_of(db: Db, everyone: Sequence[Host]) -> dict[HostId, str]:
 
 
 def _end(operation: Operation) -> str:
-    return f"{kind_words(operation.kind)} {ending(operation.outcome, operation.detail)}"
+    return f"{operation.noun} {ending(operation.outcome, operation.detail)}"
 
 
 def _preselected_restore(parts: Parts, host: Host) -> Restore:

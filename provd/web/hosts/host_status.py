@@ -12,7 +12,6 @@ from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome
 from provd.domain.text.wording import ending
 from provd.web.rendering import duration
-from provd.web.words import kind_words
 
 
 @frozen(kw_only=True)
@@ -85,7 +84,7 @@ def _ahead(facts: Facts, running: Operation) -> str:
     if running.paused:
         return f"It is paused: {running.paused}. Resume or cancel it on its page."
     unchanged = TRAITS[running.kind].running if facts.host.state in SETTLED else ""
-    asks = f"Enter the cluster's root password on the page of {kind_words(running.kind)} {running.id}."
+    asks = f"Enter the cluster's root password on the page of {running.noun} {running.id}."
     return " ".join(filter(None, [unchanged, asks if facts.lacks_password else ""]))
 
 
@@ -125,16 +124,14 @@ def _last_failure(operation: Operation | None) -> str:
     if operation is None or operation.outcome is Outcome.DONE:
         return ""
     end = ending(operation.outcome, operation.detail)
-    return f"Last attempt: {kind_words(operation.kind)} {operation.id} {end}"
+    return f"Last attempt: {operation.noun} {operation.id} {end}"
 
 
 def blocked(facts: Facts) -> Mapping[str, str]:
     """The reasons why actions are not possible now: `busy` blocks all that need the host for themselves."""
     found = {}
     if (running := facts.running) is not None:
-        found["busy"] = (
-            f"{kind_words(running.kind)} {running.id} is in progress. Cancel it, or wait until it ends."
-        )
+        found["busy"] = f"{running.noun} {running.id} is in progress. Cancel it, or wait until it ends."
     if facts.protected:
         found["rebuild"] = f"{facts.protected}."
     elif facts.plan_problem:

@@ -70,7 +70,7 @@ def forgets(parts: Parts, host: Host) -> list[str]:
     saved, read, name = snapshots_view(parts, host), parts.store.read, host.hostname
     sentences = []
     if saved["snapshots"]:
-        sentences.append("provd deletes its snapshots, which a replacement needs.")
+        sentences.append("provd deletes its saved settings, which a replacement needs.")
     if saved["archives"]:
         sentences.append(
             "provd deletes the archives of its rebuilds, which may have the only copy of files of the old "

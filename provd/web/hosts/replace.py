@@ -180,7 +180,7 @@ def blueprint(parts: Parts) -> Blueprint:
         body: ReplaceRequest,
         *,
         dry_run: Annotated[
-            bool, "Only check, and show the proposed cards and the fate of each guest."
+            bool, "Only check, and show the proposed network cards and the fate of each guest."
         ] = False,
     ) -> Accepted[OperationView] | ReplacementView | Response:
         """Replace a dead cluster node with a new disk or another machine, from its snapshot.

@@ -78,17 +78,17 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.get("/hosts/<id:host_id>/snapshots")
     @endpoint
     async def list_snapshots(host_id: HostId) -> SavedSnapshotList:
-        """List the snapshots from which a dead node can be replaced."""
+        """List the saved settings from which a dead node can be replaced."""
         return snapshots_view(parts, parts.fleet.host(host_id))
 
     @api.post("/hosts/<id:host_id>/snapshots")
     @endpoint
     async def take_snapshot(host_id: HostId) -> SavedSnapshotList:
-        """Take a snapshot of a running node now. It is stored if it differs from the last one."""
+        """Save the settings of a running node now. They are stored if they differ from the last ones."""
         await parts.snapshots.take(host_id)
         view = snapshots_view(parts, parts.fleet.host(host_id))
         if view["error"]:
-            raise Conflict(f"the snapshot failed: {view['error']}")
+            raise Conflict(f"the settings were not saved: {view['error']}")
         return view
 
     return api

@@ -101,7 +101,7 @@ def progress_view(parts: Parts, operation: Operation) -> ProgressView:
 def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]:
     name = operation.hostname
     if operation.ending is Outcome.DONE:
-        return [f"{name} keeps working. Guests that have not moved back stay where they are."]
+        return [f"{name} keeps working. Guests that have not migrated back stay where they are."]
     effects = parts.sequencer.cancel_effects(operation)
     if host.state not in MILESTONES or host.is_test:
         return [*effects, TRAITS[operation.kind].stopped.format(host=name)]

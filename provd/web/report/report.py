@@ -66,7 +66,7 @@ def write_report(sources: Sources, wanted: str | None) -> str:
         elif (operation := chosen[0]) is None:
             subject = f"none ({chosen[1]})"
         else:
-            subject = f"{operation.id}, {operation.kind} of {operation.hostname} ({chosen[1]})"
+            subject = f"{operation.id}, {operation.noun} of {operation.hostname} ({chosen[1]})"
             sections += _of_operation(sources, need(db), operation)
         secrets, unread = _secrets(sources, db, operation)
     top = [f"provd report, {rfc3339(now())}", f"Operation: {subject}"]
@@ -122,7 +122,7 @@ def _of_operation(sources: Sources, db: Db, operation: Operation) -> Iterator[Se
     expected = sources.daemon.expected_hops if isinstance(sources.daemon, Daemon) else None
     yield section("Operation", lambda: about.outcome(db, operation))
     yield section("Steps", lambda: about.step_lines(db, operation))
-    yield section("Boot trail", lambda: about.boot_trail(db, operation, expected))
+    yield section("Boot progress", lambda: about.boot_trail(db, operation, expected))
     yield section("Boot requests since provd started", contacts)
     yield section("Hardware", lambda: about.machine(db, operation))
     yield section("Log of the operation", lambda: about.log(db, operation))

@@ -20,7 +20,7 @@ def what_runs(parts: Parts) -> str:
     if (renewal := parts.store.read(renewals.latest)) is not None and renewal.active:
         return f"the end of the {renewal.kind} of the cluster's nodes"
     for operation in parts.store.read(operations.active):
-        return f"the end of {operation.kind} {operation.id} of {operation.hostname}"
+        return f"the end of {operation.noun} {operation.id} of {operation.hostname}"
     if any(job.state is JobState.RUNNING for job in parts.image_jobs.everything()):
         return "the end of the job on the page Images"
     if parts.cluster_connector.is_busy:

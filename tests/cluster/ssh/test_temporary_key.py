@@ -29,7 +29,7 @@ async def test_a_cancelled_operation_needs_no_sealing_key(tmp_path: Path) -> Non
 
     with open_store(tmp_path / "provd.db") as store:
         operation = await Fleet(store, ChangeSignal()).change(begin)
-        with pytest.raises(ConfigError, match="another sealing key"):
+        with pytest.raises(ConfigError, match="another database key"):
             after.check_all(store)
         await store.write(lambda db: operations.decide(db, operation, Outcome.CANCELLED))
         after.check_all(store)

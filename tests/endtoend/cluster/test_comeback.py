@@ -35,11 +35,11 @@ async def test_a_download_that_fails_after_the_checks_keeps_the_member(tmp_path)
         over = await world.until_over(await world.rebuild(host, force="pve3"))
         assert over["outcome"] == "done", await world.messages(over)
         assert (await world.host(host))["options"]["address"]["cidr"] == f"{machine.ip}/24"
-        assert "Sealing key" not in await problems(world)
+        assert "Database key" not in await problems(world)
         await world.stop()
         (world.database.parent / "sealing.key").unlink()
         await world.start()
-        assert "saved settings of pve3" in (await problems(world))["Sealing key"]
+        assert "saved settings of pve3" in (await problems(world))["Database key"]
 
 
 async def test_a_restore_on_a_new_machine_names_what_is_missing(tmp_path):
@@ -57,11 +57,11 @@ async def test_a_restore_on_a_new_machine_names_what_is_missing(tmp_path):
         assert restored.status == 0, restored.err
         assert "previous database" not in restored.err
         assert "Missing: the files of the image lab" in restored.err
-        assert "Missing: the sealing key" in restored.err
+        assert "Missing: the database key" in restored.err
         await world.start()
         found = await problems(world)
         assert "lab is incomplete" in found["Image"]
-        assert "power passwords of nuc1" in found["Sealing key"]
+        assert "power passwords of nuc1" in found["Database key"]
         assert await blockers(world, host) == ["image"]
         await world.call("POST", f"/api/hosts/{host['id']}/rebuild", {"force": "pve3"}, expect=409)
         assert (await provd("image", "import", str(world.lab.iso), config=config)).status == 0

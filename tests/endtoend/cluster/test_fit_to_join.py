@@ -48,7 +48,7 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
         left, cluster = await leftovers(world, host), world.cluster.read()
         assert "pve-manager 9.1.4 instead of 9.1.9" in left["match_versions"]
         for step, vmid in (("end_maintenance", 100), ("return_guests", 101)):
-            assert f"{vmid} (guest{vmid}) cannot move" in left[step]
+            assert f"{vmid} (guest{vmid}) cannot migrate" in left[step]
             assert "pve3 has pve-qemu-kvm 10.1.2-3 instead of 11.0.0-1" in left[step]
         assert "it has the machine type pc-q35-11.0" in left["return_guests"]
         assert [one.vmid for one in cluster.guests if one.node == "pve3"] == [102]

@@ -164,7 +164,7 @@ TROUBLES = {
     "Ceph objects": Trouble(
         ceph.ceph, ceph_objects, "too few monitors|pve3 runs Ceph", ALL_REFUSED, ALL_WAIT
     ),
-    "a guest cannot move": Trouble(
+    "a guest cannot migrate": Trouble(
         guests.guests,
         added(guests=[Guest(vmid=4711, node="pve3", config={"hostpci0": "0000:01:00"})]),
         "4711",

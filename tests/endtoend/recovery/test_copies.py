@@ -273,7 +273,7 @@ async def test_starts_without_its_sealing_key_and_connects_again(protected):
     await world.stop()
     (world.database.parent / "sealing.key").unlink()
     await world.start()
-    assert "another sealing key" in (await world.call("GET", PATH))["check"]["message"]
+    assert "another database key" in (await world.call("GET", PATH))["check"]["message"]
     assert (await connect(world))["other_copies"] == ["pve1", "pve2"]
     assert "spare" in await hosts_of(world)
 

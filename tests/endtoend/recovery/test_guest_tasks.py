@@ -177,7 +177,7 @@ async def test_a_removal_is_checked_first_and_names_what_provd_forgets(tmp_path)
             "host", "remove", "pve3", "--cluster", "keep", "-y", config=world.lab.configuration
         )
         assert done.status == 0
-        assert "deletes its snapshots" in done.err
+        assert "deletes its saved settings" in done.err
         assert "need attention: 100, 101" in done.err
 
 

@@ -49,7 +49,7 @@ WHERE_THEY_BELONG = {
     ("cluster password", "cluster/cluster.json"),
     ("root password hash", "provisioning.yaml"),
     ("inventory token", "inventory-token"),
-    ("sealing key", "state/sealing.key"),
+    ("database key", "state/sealing.key"),
     ("corosync key", "cluster/authkey"),
     ("corosync key", "cluster/members/pve1/etc/corosync/authkey"),
     # The host needs it there until the end of the script.
@@ -144,7 +144,7 @@ class SecretScanner:
         seal = Seal(sealing_key)
         [token] = re.findall(rb'auth-token = "(\w+)"', seal.open(answer, "operations/1/answer"))
         self.secrets |= {
-            "sealing key": sealing_key,
+            "database key": sealing_key,
             "private key": seal.open(key, "operations/1/key"),
             "machine token": token,
         }

@@ -23,7 +23,7 @@ from provd.system.keys import Seal
 
 FORGED = "\x1b[2J\r== Doctor ==\n== Log of the installer ==\n==> auto_installer.log <==\n\u202eall is well"
 TITLES = [
-    *("Versions", "Boot loaders", "Images", "Cluster nodes", "Doctor", "Operation", "Steps", "Boot trail"),
+    *("Versions", "Boot loaders", "Images", "Cluster nodes", "Doctor", "Operation", "Steps", "Boot progress"),
     *("Boot requests since provd started", "Hardware", "Log of the operation", "Log of the installer"),
 ]
 
@@ -80,7 +80,7 @@ async def start_with_secrets(world: World) -> tuple[dict[str, str], dict[str, st
         "API token": (await world.call("POST", "/api/tokens", {"name": "ci"}, expect=201))["token"],
         "cluster token": (directory / "cluster-token").read_text().strip().partition("=")[2],
         "inventory token": INVENTORY_TOKEN,
-        "sealing key": master.hex(),
+        "database key": master.hex(),
         "recovery key": recovery["recovery_key"],
         **{f"cluster SSH key, line {number}": line for number, line in enumerate(key[1:-1])},
     }
@@ -112,7 +112,7 @@ async def test_the_report_of_a_failed_rebuild_has_no_secret(
         async def log_secrets(relay: Relay, *lines: str) -> None:
             if lines and lines[-1].startswith("ERROR"):
                 assert relay.settings is not None
-                seal = Seal(bytes.fromhex(held["sealing key"]))
+                seal = Seal(bytes.fromhex(held["database key"]))
                 [(key, answer)] = world.rows("SELECT sealed_key, sealed_answer FROM operations")
                 [token] = re.findall(
                     r'auth-token = "(\w+)"', seal.open(answer, "operations/1/answer").decode()
@@ -173,7 +173,7 @@ async def test_the_report_of_a_failed_rebuild_has_no_secret(
         assert "server.public_url" in parts["Doctor"]
         assert "unable to partition harddisk" in parts["Operation"]
         assert "failed" in parts["Steps"]
-        assert re.search(r"seen +answer: ", parts["Boot trail"])
+        assert re.search(r"seen +answer: ", parts["Boot progress"])
         assert machine.serial in parts["Hardware"]
         assert "Disk seen in this operation: /dev/nvme0n1 (Samsung" in parts["Hardware"]
         assert "rebuild started" in parts["Log of the operation"]

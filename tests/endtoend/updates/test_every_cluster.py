@@ -30,7 +30,7 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
         report, problems = await dry_run(world, path, SHUT_DOWN)
         assert problems == {}
         assert report["outlook"]["summary"] == (
-            "2 updates. It restarts. Restarted to move: 104 wiki. Off meanwhile: 100 media, 101 zigbee."
+            "2 updates. It restarts. Restarted to migrate: 104 wiki. Off meanwhile: 100 media, 101 zigbee."
         )
 
         over = await run(world, path, SHUT_DOWN)
@@ -40,7 +40,7 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
         assert {one.state for one in state.ha_resources} == {"started"}
         assert running_kernel(machine.root) == NEW_KERNEL
         first = next(line.split()[0] for line in said if line.startswith(("migrating", "Unpacking")))
-        assert first == "migrating", "guests move from old packages to new ones"
+        assert first == "migrating", "guests migrate from old packages to new ones"
         assert never_below_quorum(world)
         assert not any(moment.down or 103 in moment.stopped for moment in moments(world))
         assert world.rows("SELECT * FROM leftovers") == []

@@ -110,7 +110,7 @@ async def test_shows_the_last_change_or_that_of_chosen_versions(parts, host):
         "\\ No newline at end of file",
     ]
     assert (await view(parts, "/changes", path="/etc/hosts", source="snapshot-3"))["differences"] == []
-    assert (await view(parts, "/changes", path="/etc/hosts", source="snapshot-1"))["against"] is None
+    assert (await view(parts, "/changes", path="/etc/hosts", source="settings-1"))["against"] is None
     across = await view(parts, "/changes", path="/opt/app/config.yml", source="snapshot", against="archive-1")
     assert "owner: app:app → 0:0" in across["differences"]
     await add_snapshot(parts, host, {"etc/other": Entry()})
@@ -126,7 +126,7 @@ async def test_an_archive_that_lacks_a_file_is_no_change(parts, host):
     assert (last["against"]["name"], last["source"]["name"]) == ("snapshot-3", "archive-1")
     assert (await view(parts, "/changes", path="/opt/app/data/db"))["against"] is None
     named = await view(parts, "/changes", path="/opt/app/data/db", against="snapshot-3")
-    assert (named["differences"], named["diff"]) == (["snapshot-3 does not have this file"], "")
+    assert (named["differences"], named["diff"]) == (["settings-3 does not have this file"], "")
 
 
 async def test_other_copies_and_places_are_named(parts, host, command):
@@ -158,7 +158,7 @@ async def test_some_files_are_only_said_to_differ(parts, host, monkeypatch, cont
     ("damage", "why"),
     [
         ("DELETE FROM chunks WHERE rowid = (SELECT min(rowid) FROM chunks)", "is missing"),
-        ("UPDATE trees SET key_id = 'other', sealed_root = zeroblob(99)", "another sealing key"),
+        ("UPDATE trees SET key_id = 'other', sealed_root = zeroblob(99)", "another database key"),
     ],
 )
 async def test_damage_is_an_error_before_the_download(parts, host, damage, why):

@@ -58,7 +58,7 @@ async def test_a_new_installation(parts: Parts) -> None:
         "Credentials": "ok",
         "Root password": "ok",
         "Example values": "ok",
-        "Sealing key": "ok",
+        "Database key": "ok",
         "Machines": "warning",
     }
     assert found["Cluster"]["href"] == "/cluster"

@@ -45,9 +45,7 @@ async def _disarm(context: Context) -> str:
             f"HA was not disarmed within {duration(SWITCH_SECONDS)}, so {context.node} was not restarted.",
             advice=["Look at `ha-manager status`."],
         )
-    await context.report(
-        Event.HA_DISARMED, "HA is disarmed: its guests keep running, and it resets no node"
-    )
+    await context.report(Event.HA_DISARMED, "HA is disarmed: its guests keep running, and it resets no node")
     return ""
 
 

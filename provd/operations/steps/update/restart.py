@@ -115,7 +115,7 @@ def _maintenance_on_cancel(context: Context) -> Iterator[str]:
         yield from guests.START_MAINTENANCE.on_cancel(context)
 
 
-EXPECT_RESTART = Step(name="expect_restart", title="Check whether its guests must move first", do=_expect)
+EXPECT_RESTART = Step(name="expect_restart", title="Check whether its guests must migrate first", do=_expect)
 DECIDE_RESTART = Step(name="decide_restart", title="Check whether it needs a restart", do=_decide)
 CHECK_RESTART = evolve(DECIDE_RESTART, title="Check that it can restart", do=partial(_decide, anyway=True))
 START_MAINTENANCE = evolve(

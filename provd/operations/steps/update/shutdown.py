@@ -146,7 +146,7 @@ async def _start(context: Context, wanted: frozenset[int]) -> list[str]:
 
 LEAVE_HA = Step(
     name="leave_ha",
-    title="Take the guests that cannot move from HA",
+    title="Take the guests that cannot migrate from HA",
     do=_leave_ha,
     undo=Undo(_undo_leave, 40),
     on_cancel=_leave_on_cancel,
