@@ -71,7 +71,7 @@ def test_setup_installs_missing_packages_or_names_them(tmp_path, apt, left):
 def test_a_tagged_commit_becomes_a_release_that_depends_on_the_programs(tmp_path):
     """With a tag that is not annotated, and for one version of Python. provd and its libraries are empty."""
     script = f"""
-        cp -R {CHECKOUT}/deploy {CHECKOUT}/systemd .
+        cp -R {CHECKOUT}/deploy {CHECKOUT}/systemd {CHECKOUT}/README.md .
         mkdir provd static
         echo '__version__ = "1.2.3"' >provd/__init__.py
         touch provd/__main__.py

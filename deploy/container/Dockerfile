@@ -3,11 +3,9 @@
 FROM debian:13-slim AS package
 RUN apt-get update && apt-get install --yes --no-install-recommends ca-certificates python3-venv
 WORKDIR /source
-COPY requirements.lock .
+COPY README.md requirements.lock ./
 COPY tests/requirements.lock tests/
-COPY deploy/environment.sh deploy/
-COPY deploy/debian deploy/debian
-COPY deploy/examples deploy/examples
+COPY deploy deploy
 COPY systemd systemd
 COPY static static
 COPY provd provd

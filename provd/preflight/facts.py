@@ -195,7 +195,7 @@ class Facts(AbsenceFacts):
         if part in self.accept_untested:
             return evolve(warning(part.value, message, evidence), needs_consent=True)
         advice = (
-            "Have a backup, and read deploy/docs/cluster-types.md. Then accept the risk: in the dialog, with "
+            "Have a backup, and read `provd manual cluster-types`. Then accept the risk: in the dialog, with "
             f"`--accept-untested {part}`, or with `accept_untested` in the API."
         )
         return evolve(blocked(part.value, message, evidence, advice), needs_consent=True)

@@ -55,7 +55,7 @@ def ceph_step(profile: Profile, old: CephServices) -> Step:
     return Step(
         title="Ceph",
         take=start_ceph(old.release, old.daemons, profile.repositories or Repositories.NO_SUBSCRIPTION),
-        advice="The data of its OSDs is untouched. Continue as in deploy/docs/cluster-types.md#ceph",
+        advice="The data of its OSDs is untouched. Continue as in `provd manual cluster-types`",
         seconds=1200,
         state=State.JOINING,
     )

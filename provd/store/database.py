@@ -254,7 +254,7 @@ def open_store(path: Path) -> Iterator[Store]:
 
 
 def _forget_unkeyed_requests(db: Db) -> None:
-    """Before 0.5.0, provd stored the plain SHA-256 of requests, which can have a password.
+    """Before 0.6.0, provd stored the plain SHA-256 of requests, which can have a password.
 
     This is no migration, because the copy from before the migrations must not have them either.
     """

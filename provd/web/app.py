@@ -49,6 +49,7 @@ from provd.web.service import (
     command_logins,
     doctor,
     first_steps,
+    manual,
     notifications,
     readiness,
     recovery,
@@ -133,6 +134,7 @@ def create_app(parts: Parts) -> QuartTrio:
         app.register_blueprint(page.blueprint(parts))
     app.register_blueprint(deprecated_routes.blueprint(parts))
     app.register_blueprint(assets.blueprint())
+    app.register_blueprint(manual.blueprint(pages))
     app.register_blueprint(api_docs.blueprint(app, pages, parts.config.dashboard_url))
     idempotency.install(app, parts.store, parts.seal)
 

@@ -1,7 +1,9 @@
 // The guide on the first page, and the button that adds a discovered machine.
 
 import { Problem, call, post } from "../common/api.js";
+import { attempt } from "../common/attempt.js";
 import { wireForm } from "../common/forms.js";
+import { byId } from "../common/view.js";
 import { refresh } from "../events/refresh.js";
 
 // A form that is busy is not replaced, so the page is refreshed afterwards.
@@ -22,4 +24,10 @@ step("first-password-form", ({ password, again }) => {
 export async function addMachine(mac, serverType) {
   const operation = await post(`/api/sightings/${mac}/inspect`, { server_type: serverType });
   location.assign(`/hosts/${operation.host_id}/add`);
+}
+
+export async function chooseGuide(guide) {
+  await attempt(() => call("PUT", "/api/first-steps", { guide }));
+  await refresh();
+  byId("main").focus();
 }

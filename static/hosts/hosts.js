@@ -3,7 +3,7 @@
 import { call, post } from "../common/api.js";
 import { attempt, say } from "../common/attempt.js";
 import { showSelection, wireBulk } from "./bulk.js";
-import { addMachine } from "./first-steps.js";
+import { addMachine, chooseGuide } from "./first-steps.js";
 import { openDialog, wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
@@ -90,6 +90,7 @@ const ACTIONS = {
   register: ({ mac, label }) => openRegister(mac ?? "", label ?? ""),
   ignore: ({ mac }) => setIgnored(mac, "POST"),
   show: ({ mac }) => setIgnored(mac, "DELETE"),
+  guide: ({ guide }) => chooseGuide(guide),
   resume: ({ operation }) => decide(operation, "resume"),
   cancel: ({ operation }) => decide(operation, "cancel"),
 };

@@ -59,7 +59,7 @@ def test_a_proposal_is_valid_and_serves_used_names_while_there_are_cards(old, ne
     [
         ({"c": 11}, "had no network card 'c'"),
         ({"a": 11, "b": 11}, "only one name"),
-        ({"a": 13}, "has no card"),
+        ({"a": 13}, "has no network card"),
     ],
 )
 def test_a_mapping_that_cannot_work_is_refused(mapping, problem):

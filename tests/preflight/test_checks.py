@@ -531,11 +531,11 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("guests", seen(DRAINED, guests=(guest(),), ha_maintenance=OTHERS), BLOCKED, "No other node"),
     ("guests", hidden("guests"), UNKNOWN, "the token may not"),
     ("ha", GOOD, OK, ""),
-    ("ha", seen(ha_services=(HERE,)), BLOCKED, "`--drain`"),
+    ("ha", seen(ha_services=(HERE,)), BLOCKED, "`--migrate-guests`"),
     ("ha", seen(DRAINED, ha_services=(HERE,)), WARNING, "vm:101 (started)"),
     ("ha", seen(DRAINED, ha_services=(STOPPED,)), WARNING, "vm:101 (stopped)"),
     ("ha", seen(DRAINED, ha_services=(HERE,), ha_rules=(PINNED,)), FINAL, "gpu"),
-    ("ha", seen(DRAINED, ha_services=(HERE,), ha_rules=(evolve(PINNED, avoids=True),)), WARNING, "moves 1"),
+    ("ha", seen(DRAINED, ha_services=(HERE,), ha_rules=(evolve(PINNED, avoids=True),)), WARNING, "migrates 1"),
     (
         "ha",
         seen(DRAINED, ha_services=(HERE,), ha_rules=(evolve(PINNED, nodes=tuple(OTHERS), avoids=True),)),

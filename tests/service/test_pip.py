@@ -12,7 +12,7 @@ from service.neighbours import MEMBERS, MIRROR, neighbours
 
 pytestmark = needs_containers
 
-SOURCES = ("pyproject.toml", "README.md", ".gitignore", "provd", "static", "systemd", "deploy/debian")
+SOURCES = ("pyproject.toml", "README.md", ".gitignore", "provd", "static", "systemd", "deploy")
 
 
 @needs_chromium
@@ -63,7 +63,7 @@ def set_up(release: str, source: str, venv: str) -> Iterator[tuple[Container, st
 
 def pip_install(machine: Container, source: str, venv: str) -> None:
     copy = machine.root / "srv/source"
-    (copy / "deploy").mkdir(parents=True)
+    copy.mkdir(parents=True)
     for name in SOURCES:
         (shutil.copytree if (CHECKOUT / name).is_dir() else shutil.copy)(CHECKOUT / name, copy / name)
     machine.run("python3", "-m", "venv", venv)

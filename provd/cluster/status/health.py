@@ -84,7 +84,7 @@ def judge_access(access: Access) -> Iterator[Check]:
             "access",
             "There is neither an API token nor the root password: provd cannot monitor the cluster, and asks "
             "for the password at each rebuild.",
-            advice=f"{CONNECT} Or set credentials.cluster_token_file: see the page cluster.md of the manual.",
+            advice=f"{CONNECT} Or set credentials.cluster_token_file: see `provd manual cluster`.",
         )
     if not access.key:
         yield warning(

@@ -148,7 +148,7 @@ ROUTES = (
     RouteClass(
         r"/api/settings(/.+)?", Plane.OPERATOR, 256 * KIB, Body.JSON, read=Role.ADMIN, write=Role.ADMIN
     ),
-    RouteClass(r"/api/docs", Plane.OPERATOR, 0, page=True),
+    RouteClass(r"/api/docs|/manual(/.+)?", Plane.OPERATOR, 0, page=True),
     RouteClass(r"/api/operations/{}/old-settings", Plane.OPERATOR, 0, read=Role.ADMIN),
     RouteClass(r"/api/hosts/{}/files(/.+)?", Plane.OPERATOR, 0, read=Role.ADMIN, secrets=True),
     RouteClass(r"/hosts/{}/files", Plane.OPERATOR, 0, read=Role.ADMIN, page=True, secrets=True),

@@ -4,14 +4,17 @@ from collections.abc import Mapping, Sequence
 from enum import StrEnum
 from typing import TypedDict
 
+from attrs import frozen
 from quart import Blueprint
 
+from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 from provd.images.jobs import JobKind
 from provd.operations.onboarding.server_type import default_server_type
-from provd.store import hosts, images, operations
+from provd.store import guide, hosts, images, operations
 from provd.store.database import Db
+from provd.store.guide import Guide
 from provd.store.machines import inspections
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
@@ -61,7 +64,16 @@ class FirstStepView(TypedDict):
 class FirstStepsView(TypedDict):
     complete: bool
     """provd can be used without a cluster and without a test, so these steps do not count."""
+    guide: Guide
     steps: Sequence[FirstStepView]
+    next: FirstStepView | None
+    """The step that the guide proposes. null: it has none, or it is closed."""
+
+
+@frozen(kw_only=True)
+class GuideChoice:
+    guide: Guide
+    """`without_network_boot` only asks for the cluster. That is enough for updates and saved settings."""
 
 
 def blueprint(parts: Parts) -> Blueprint:
@@ -71,6 +83,13 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_first_steps() -> FirstStepsView:
         """Show what a new installation still needs, in order."""
+        return first_steps_view(parts)
+
+    @routes.put("/api/first-steps")
+    @endpoint
+    async def choose_first_steps(body: GuideChoice) -> FirstStepsView:
+        """Skip network boot, close the guide, or open it again."""
+        await parts.store.write(lambda db: guide.choose(db, body.guide))
         return first_steps_view(parts)
 
     return routes
@@ -87,15 +106,45 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
         FirstStep.MACHINE: has_hosts and parts.store.read_cached(_is_in_use),
         FirstStep.SELFTEST: any(one.proven_by for one in parts.store.read_cached(images.everything)),
     }
-    texts = {**STEPS, FirstStep.CLUSTER: IMPORT} if access.exists and not has_hosts else STEPS
-    return {
-        "complete": all(is_done for step, is_done in done.items() if step not in OPTIONAL),
-        "steps": [
-            {"step": step, "title": title, "command": command, "done": done[step]}
-            for step, (title, command) in texts.items()
-            if step is not FirstStep.SELFTEST or access.exists
-        ],
-    }
+    texts = dict(STEPS)
+    if access.exists and not has_hosts:
+        texts[FirstStep.CLUSTER] = IMPORT
+    if inspected := _inspected(parts):
+        name = inspected[0].hostname
+        texts[FirstStep.MACHINE] = (f"Install {name}", f"provd host install {name}")
+    steps = [
+        FirstStepView(step=step, title=title, command=command, done=done[step])
+        for step, (title, command) in texts.items()
+        if step is not FirstStep.SELFTEST or access.exists
+    ]
+    complete = all(is_done for step, is_done in done.items() if step not in OPTIONAL)
+    choice = parts.store.read_cached(guide.chosen)
+    shown = () if complete else _shown(steps, choice)
+    following = next((one for one in shown if not one["done"]), None)
+    return {"complete": complete, "guide": choice, "steps": steps, "next": following}
+
+
+def _shown(steps: Sequence[FirstStepView], choice: Guide) -> Sequence[FirstStepView]:
+    if choice is Guide.WITHOUT_NETWORK_BOOT:
+        return [one for one in steps if one["step"] is FirstStep.CLUSTER and not one["done"]]
+    return steps if choice is Guide.OPEN else ()
+
+
+def postponed_checks(parts: Parts) -> Sequence[str]:
+    """The checks of the readiness that only repeat a step which the operator has put off."""
+    if parts.store.read_cached(guide.chosen) is Guide.OPEN:
+        return ()
+    return _repeating(first_steps_view(parts))
+
+
+def _repeating(view: FirstStepsView) -> Sequence[str]:
+    return [CHECKS[one["step"]] for one in view["steps"] if not one["done"] and one["step"] in CHECKS]
+
+
+def _inspected(parts: Parts) -> Sequence[Host]:
+    """Hosts that are not installed yet."""
+    waiting = parts.store.read_cached(inspections.open_hosts)
+    return [host for host in parts.store.read_cached(hosts.everyone) if host.id in waiting]
 
 
 def _is_in_use(db: Db) -> bool:
@@ -112,22 +161,22 @@ def _is_in_use(db: Db) -> bool:
 def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
     """For `hosts/overview/first-steps.html`. `creates`: the reader wants a new cluster."""
     view, access = first_steps_view(parts), parts.cluster_access
-    waiting = [one["step"] for one in view["steps"] if not one["done"]]
-    if (creates or parts.store.read_cached(hosts.everyone)) and not access.exists:
+    steps = () if view["complete"] else _shown(view["steps"], view["guide"])
+    waiting = [one["step"] for one in steps if not one["done"]]
+    installs = view["guide"] is Guide.OPEN
+    if installs and (creates or parts.store.read_cached(hosts.everyone)) and not access.exists:
         waiting = [step for step in waiting if step is not FirstStep.CLUSTER]
     downloads = (job for job in parts.image_jobs.everything() if job.kind is JobKind.DOWNLOAD)
     return {
-        "steps": () if view["complete"] else view["steps"],
+        "steps": steps,
+        "installs": installs,
+        "is_postponed": not installs and bool(set(_repeating(view)) - {CHECKS[FirstStep.MACHINE]}),
         "next": next(iter(waiting), None),
-        "checks": [CHECKS[step] for step in waiting if step in CHECKS],
+        "checks": _repeating(view),
         "has_cluster": access.exists,
         "joins": access.exists or access.created is not None,
         "network": {} if parts.config.network_confirmed else parts.settings.proposed_network(),
         "download": max(downloads, key=lambda job: job.id, default=None),
         "server_type": default_server_type(parts.server_types),
-        "inspected": [
-            host
-            for host in parts.store.read_cached(hosts.everyone)
-            if host.id in parts.store.read_cached(inspections.open_hosts)
-        ],
+        "inspected": _inspected(parts),
     }

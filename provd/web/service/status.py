@@ -18,6 +18,7 @@ from provd.web.daemon_parts import Parts
 from provd.web.hosts.health import ClusterHealthView, as_check, cluster_health_view, concerns_of
 from provd.web.http.endpoints import Unavailable, endpoint
 from provd.web.json_views import OperationView, operation_view
+from provd.web.service.first_steps import postponed_checks
 from provd.web.service.readiness import CHECKS, HEALTH
 
 WATCH_SECONDS = 10.0
@@ -41,7 +42,7 @@ class StatusView(TypedDict):
     operations: Sequence[OperationView]
     """The running ones."""
     renewal: RenewalView | None
-    """The renewal of the cluster, while it runs or is paused."""
+    """The rollout, while it runs or is paused."""
     health: ClusterHealthView
     """Its `attention` is also among `problems`, as warnings."""
 
@@ -90,7 +91,9 @@ async def watch_health(parts: Parts) -> None:
 
 def status_view(parts: Parts) -> StatusView:
     concerns = concerns_of(parts)
-    found = most_urgent_first([*map(as_check, concerns), *problems(parts)])
+    postponed = postponed_checks(parts)
+    own = [check for check in problems(parts) if check.name not in postponed]
+    found = most_urgent_first([*map(as_check, concerns), *own])
     renewal = renewal_view(parts)
     states = Counter(host.state for host in parts.store.read_cached(hosts.everyone))
     return {

@@ -184,7 +184,7 @@ async def test_the_page_shows_names_and_content_as_text(parts, host):
         ("path=/srv", '"<b>x'),
         ("path=/etc/hosts&against=snapshot-1", "nas\\x1b[2J<b>"),
         ("path=/<b>", "/<b> is not in the saved files"),
-        ("", "archive-1"),
+        ("", "Archive 1"),
     ):
         assert text in Page(await html(parts, f"/hosts/1/files?{query}")).text
 

@@ -1,0 +1,20 @@
+"""What the operator has chosen about the first steps."""
+
+from enum import StrEnum
+
+from provd.store.database import Db
+
+
+class Guide(StrEnum):
+    OPEN = "open"
+    WITHOUT_NETWORK_BOOT = "without_network_boot"
+    CLOSED = "closed"
+
+
+def chosen(db: Db) -> Guide:
+    row = db.execute("SELECT choice FROM guide").fetchone()
+    return Guide(row["choice"]) if row else Guide.OPEN
+
+
+def choose(db: Db, choice: Guide) -> None:
+    db.execute("INSERT OR REPLACE INTO guide (id, choice) VALUES (1, ?)", (choice,))
