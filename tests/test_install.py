@@ -8,6 +8,8 @@ from pathlib import Path
 
 import pytest
 
+from provd.manual.pages import attachments, pages
+
 CHECKOUT = Path(__file__).parent.parent
 EXAMPLE = CHECKOUT / "deploy/examples/provisioning.yaml"
 SCRIPT = CHECKOUT / "deploy" / "install.sh"
@@ -42,6 +44,12 @@ def test_everything_is_where_the_unit_looks(root: Path) -> None:
     assert list((root / "etc/provd").iterdir()) == []
     assert (root / "etc/provd").stat().st_mode & 0o777 == 0o750
     assert (root / "opt/provd/current/lib/static").is_dir()
+
+
+def test_the_installed_copy_has_the_whole_manual(root: Path) -> None:
+    files = root / "opt/provd/current/lib/provd/manual/files"
+    wanted = [*(page.path for page in pages().values()), *attachments()]
+    assert [path for path in wanted if not (files / path).is_file()] == []
 
 
 def test_the_installed_copy_runs(root: Path) -> None:

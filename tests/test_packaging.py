@@ -53,6 +53,13 @@ def test_all_imported_packages_are_declared():
     assert {name for name in modules if declared.isdisjoint(map(canonicalize_name, providers[name]))} == set()
 
 
+def test_the_wheel_has_the_same_manual_as_the_other_installations():
+    build = tomllib.loads((CHECKOUT / "pyproject.toml").read_text())["tool"]["hatch"]["build"]
+    listed = (CHECKOUT / "deploy/debian/manual").read_text().split()
+    wanted = {path: f"provd/manual/files/{path}" for path in listed}
+    assert wanted.items() <= build["targets"]["wheel"]["force-include"].items()
+
+
 def test_all_programs_have_their_debian_package():
     assert {BUSYBOX, *TOOLS, "blkid", "ipmitool"} <= set(PACKAGES.values())
 

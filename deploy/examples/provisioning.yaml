@@ -49,9 +49,9 @@ pxe:
   #  x64: ipxe.efi
 
 proxmox:
-  # A member of the cluster that new hosts join. Remove this key and the next one to install standalone hosts.
+  # A node of the cluster that new hosts join. Remove this key and the next one to install standalone hosts.
   existing_node: 192.168.1.10
-  # SHA-256 of that member's API certificate. On the member:
+  # SHA-256 of that node's API certificate. On the node:
   #   openssl x509 -in /etc/pve/local/pve-ssl.pem -noout -fingerprint -sha256
   # (Use pveproxy-ssl.pem instead if it exists.)
   join_fingerprint: FB:D7:72:E8:1B:41:56:13:E6:1A:86:E4:27:62:3D:09:54:F8:7E:F2:C3:A2:1B:D8:1A:6A:A9:5F:C0:FC:0B:21
@@ -60,9 +60,9 @@ proxmox:
   #api_port: 8006
   # A web directory with the ISOs and their SHA256SUMS. Default: the one of Proxmox.
   #iso_mirror: ""
-  # Put a member into HA maintenance before a rebuild, so that HA migrates its guests first.
+  # Put a node into HA maintenance before a rebuild, so that HA migrates its guests first.
   #drain: false
-  # Save the settings of each member daily and after each operation, so that provd can replace a dead one.
+  # Save the settings of each node daily and after each operation, so that provd can replace a dead one.
   #snapshots: true
   # The most that a rebuild archives of the files that it does not restore. 0: nothing.
   #archive_limit: 4GiB
@@ -71,14 +71,14 @@ credentials:
   # crypt(3) hash of the root password for new hosts. Create it with: mkpasswd -m yescrypt (package whois)
   # Replace this example, whose password is unknown.
   root_password_hash: $6$c425af27247c49af$8/viRzqrg925LTFFc5BIV6ZP8Iu4gUl5kswac37W6ybhPwfbCj7/JY5mgKnBqyieNeUu5EIAxfDtClUP1U5T21
-  # A file with the root password of the existing member, needed for joins. Owner provd, mode 0600.
+  # A file with the root password of the existing node, needed for joins. Owner provd, mode 0600.
   # Default: the systemd credential cluster-password.
   #cluster_password_file: cluster-password
   # An API token to read the cluster's state: USER@REALM!ID=SECRET in a file with mode 0600, or the systemd
   # credential cluster-token. It needs the role PVEAuditor (Sys.Audit and VM.Audit) on /.
   #cluster_token_file: cluster-token
   # An SSH key for provd (ssh-keygen -t ed25519 -N '' -f cluster-key) whose public key is in the cluster's
-  # /etc/pve/priv/authorized_keys, or the systemd credential cluster-ssh-key. With it provd can put members into
+  # /etc/pve/priv/authorized_keys, or the systemd credential cluster-ssh-key. With it provd can put nodes into
   # HA maintenance, stop their cluster services and clean up, and hosts can join without the root password.
   #cluster_ssh_key_file: cluster-key
   # The token for the inventory service, or the systemd credential infrastructure-token.
@@ -104,7 +104,7 @@ notify:
   # (url_file) or in the systemd credential notify-phone.
   #phone:
   #  url: ntfys://ntfy.sh/TOPIC
-  #  events: [ready, failed, attention, identity, hardware, certificate]
+  #  events: [ready, failed, attention, identity, hardware, certificate, updates]
   # A program that gets signed JSON. Create the secret with: echo whsec_$(openssl rand -base64 32)
   #automation:
   #  webhook: https://automation.example.org/hooks/provd

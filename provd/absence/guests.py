@@ -14,7 +14,7 @@ from provd.domain.cluster.placement import Placement, Way
 from provd.domain.operations import Guests
 from provd.domain.text.wording import counted, listed
 
-MOVE_FIRST = "Select “Migrate its guests to other nodes first” (`--migrate-guests`)."
+MOVE_FIRST = "Select “Migrate its guests” (`--migrate-guests`)."
 ALLOW_RESTART = (
     "Select “Guests that cannot migrate live may restart” (`--restart-guests`): provd shuts them down "
     "cleanly, migrates them and starts them. Or migrate them yourself first."
@@ -164,8 +164,9 @@ def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | No
             message += (
                 f" {one.guest.described} cannot start while on {one.target}, which lacks {one.missing}."
             )
-    is_plain = not plan.busy and not any(one.missing for one in plan.moves)
-    return (_as_asked(absence) if is_plain else warning)("guests", message, evidence)
+    if any(one.missing for one in plan.moves):
+        return warning("guests", message, evidence, "To avoid that, migrate them yourself first.")
+    return (warning if plan.busy else _as_asked(absence))("guests", message, evidence)
 
 
 def _as_asked(absence: Absence) -> Callable[[str, str, str], Check]:

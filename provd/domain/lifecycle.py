@@ -129,15 +129,3 @@ def advance(state: State, fact: Fact) -> State:
 def has_reached(state: State, goal: State) -> bool:
     """Whether a rebuild has reached `goal` or a later state. False outside a rebuild."""
     return state in REBUILD_STATES and REBUILD_STATES.index(state) >= REBUILD_STATES.index(goal)
-
-
-def diagram() -> str:
-    """The table as a Mermaid state diagram for `deploy/docs/machines.md`. A test compares them."""
-    arrows = {
-        (before, after): sorted(
-            str(fact) for (b, fact), a in TRANSITIONS.items() if (b, a) == (before, after)
-        )
-        for (before, _), after in TRANSITIONS.items()
-    }
-    lines = [f"    {before} --> {after}: {', '.join(facts)}" for (before, after), facts in arrows.items()]
-    return "\n".join(["stateDiagram-v2", f"    [*] --> {State.REGISTERED}", *lines])

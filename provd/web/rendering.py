@@ -9,6 +9,7 @@ from datetime import datetime
 from functools import cache
 from hashlib import blake2b
 from typing import cast
+from urllib.parse import urlsplit
 
 from attrs import frozen
 from jinja2 import Environment, PackageLoader, StrictUndefined
@@ -19,7 +20,7 @@ from provd.domain.errors import NotFound
 from provd.domain.health import Status
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
 from provd.domain.operations import kind_words
-from provd.domain.text.wording import capitalized, size
+from provd.domain.text.wording import capitalized, counted, size
 from provd.store import activity
 from provd.store.database import Store, now
 from provd.web.http import assets
@@ -156,6 +157,8 @@ def environment() -> Environment:
         "state": state_words,
         "kind": kind_words,
         "check": check_words,
+        "counted": counted,
+        "page": lambda href: dict(NAVIGATION).get(urlsplit(href).path, "the page"),
         "source": source_words,
         "prose": prose,
         "group": group,

@@ -34,12 +34,12 @@ export function wireRebuild(id) {
 
   byId("open-rebuild").addEventListener("click", () => {
     choices = { restore: byId("rebuild-restore")?.value ?? dialog.dataset.restore };
-    if (dialog.dataset.drain) choices.drain = true;
+    if (dialog.dataset.drain) Object.assign(choices, { drain: true, restart_guests: true });
     check();
   });
   dialog.addEventListener("click", ({ target }) => target.closest("#check-again") && check());
   dialog.addEventListener("change", ({ target }) => {
-    if (target.name === "guests") Object.assign(choices, { drain: target.value === "move", restart_guests: false });
+    if (target.name === "guests") Object.assign(choices, { drain: target.value === "move", restart_guests: target.value === "move" });
     if (target.name === "restart_guests") choices.restart_guests = target.checked;
     if (target.name === "restore") choices.restore = target.value;
     if (target.name === "accept_untested") choices.accept_untested = new FormData(target.form).getAll(target.name);

@@ -98,7 +98,11 @@ PAGES: Mapping[str, tuple[str, Callable[[Page], object]]] = {
     "images": ("/images", lambda page: None),
     "doctor": ("/doctor", lambda page: None),
     "access": ("/access", lambda page: None),
+    "recovery": ("/recovery", lambda page: None),
+    "security": ("/security", lambda page: None),
     "api": ("/api/docs", samples),
+    "manual": ("/manual", lambda page: None),
+    "manual, a job": ("/manual/add-machine", lambda page: None),
 }
 
 

@@ -67,3 +67,34 @@ def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, scr
         expect(page.get_by_label("Address of any node")).to_be_visible()
         assert not world.cluster.read().tokens
         page.context.close()
+
+
+def test_somebody_who_only_wants_updates_skips_network_boot(tmp_path, visit, screenshots):
+    with open_homelab(tmp_path / "lab") as lab:
+        as_new_installation(lab.world.lab)
+        lab.world.database.unlink()
+        shutil.rmtree(lab.world.database.parent / "images")
+        lab.start()
+        page = visit(lab, motion="reduce")
+        open_page(page, "/")
+        guide = page.locator("#first-steps")
+        guide.get_by_role("button", name="Skip network boot").click()
+        expect(guide.get_by_role("listitem")).to_have_count(1)
+        screenshots.look(page, "first hour: without network boot")
+
+        guide.get_by_role("link", name="Connect your cluster").click()
+        expect(page.locator("#connect-effects")).to_contain_text("apt-get update")
+        expect(page.locator("#live")).to_have_text("live")
+        page.get_by_label("Address of any node").fill(CLUSTER_IP)
+        page.get_by_role("button", name="Continue").click()
+        page.get_by_label("Password of root@pam").fill(lab.world.password)
+        page.get_by_role("dialog").get_by_role("button", name="Connect").click()
+        expect(page.locator("#hosts [data-word='ready']").first).to_be_visible()
+        expect(guide).to_be_hidden()
+        expect(page.locator("#readiness")).to_be_hidden()
+
+        open_page(page, "/")
+        page.get_by_role("button", name="Open the guide").click()
+        expect(page.locator("#step-cluster[data-done]")).to_be_visible()
+        guide.get_by_role("button", name="Close the guide").click()
+        expect(guide).to_be_hidden()

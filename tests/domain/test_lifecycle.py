@@ -1,5 +1,3 @@
-from pathlib import Path
-
 from hypothesis import given
 from hypothesis import strategies as st
 
@@ -12,11 +10,9 @@ from provd.domain.lifecycle import (
     Fact,
     State,
     advance,
-    diagram,
     has_reached,
 )
 
-STATES_PAGE = Path(__file__).parents[2] / "deploy/docs/machines.md"
 FACTS = st.lists(st.sampled_from(Fact), max_size=60)
 
 
@@ -121,8 +117,3 @@ def test_settled_states() -> None:
     """A rebuild can start only in these, and be interrupted only in the others."""
     assert {state for state, fact in TRANSITIONS if fact is Fact.REBUILD_STARTED} == SETTLED
     assert {state for state, fact in TRANSITIONS if fact is Fact.BROKEN_OFF} == set(State) - SETTLED
-
-
-def test_the_readme_shows_this_table() -> None:
-    """The diagram in the documentation is generated from the table."""
-    assert f"```mermaid\n{diagram()}\n```" in STATES_PAGE.read_text()

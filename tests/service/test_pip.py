@@ -40,6 +40,7 @@ def test_from_a_wheel_to_a_rebuilt_member_with_commands(tmp_path: Path) -> None:
             machine.run("provd", *command.split())
         assert {address for address, count in others.wipes().items() if count} == {member.ip}
         assert others.cluster.read().nodes[member.hostname].online
+        assert machine.run("provd", "manual", "updates").startswith("# Update the cluster")
         assert "<title>" in machine.download("http://localhost:8080/sign-in")
 
 

@@ -1,0 +1,49 @@
+"""A confirmation fits on the screen of a laptop, in about 100 words."""
+
+from playwright.sync_api import expect
+
+from browser.homelab import open_homelab
+from browser.pages import choose, open_page
+from deploy.lab.cluster.state import Guest
+from deploy.lab.machine.packages import KERNEL, offer_updates
+
+MOST_WORDS = 110
+MEASURE = """(dialog) => {
+    const warnings = [...dialog.querySelectorAll(".check[data-result=warning]")];
+    const count = (element) => element.innerText.split(/\\s+/).filter(Boolean).length;
+    const words = warnings.reduce((rest, one) => rest - count(one), count(dialog));
+    return [words, dialog.scrollHeight > dialog.clientHeight];
+}"""
+
+
+def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
+    with open_homelab(tmp_path / "lab", members=2, trusted=True) as lab:
+        lab.start()
+        machine = lab.world.member_machine(3)
+        host = lab.do(lab.world.register_member, machine)
+        lab.do(lab.world.power_on_member, machine)
+        offer_updates(machine.root, KERNEL)
+        with lab.world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=101, node="pve3", name="files", kind="lxc"))
+        lab.call("POST", "/api/cluster")
+        page = visit(lab, motion="reduce")
+        page.set_viewport_size({"width": 1366, "height": 768})
+        dialog = page.get_by_role("dialog")
+
+        def is_short(go):
+            expect(dialog.get_by_role("button", name=go, exact=True)).to_be_enabled()
+            assert "101 files" in dialog.inner_text(), "it names the guest that restarts"
+            words, scrolls = dialog.evaluate(MEASURE)
+            assert (words <= MOST_WORDS, scrolls) == (True, False), dialog.inner_text()
+            page.keyboard.press("Escape")
+
+        open_page(page, f"/hosts/{host['id']}")
+        page.get_by_role("button", name="Rebuild…").click()
+        is_short("Erase and rebuild")
+        page.get_by_role("button", name="Update…").click()
+        is_short("Update")
+        choose(page, "Maintenance…")
+        is_short("Start maintenance")
+        open_page(page, "/cluster")
+        page.get_by_role("button", name="Update the cluster…").click()
+        is_short("Update the cluster")

@@ -1,0 +1,70 @@
+"""The manual in the dashboard and on the command line."""
+
+import re
+from pathlib import Path
+from urllib.parse import urldefrag, urljoin
+
+import pytest
+
+from provd.manual import pages as manual
+from provd.manual.html import address_of, render
+from web.page_lab import Page, get, html
+
+PACKAGE = Path(__file__).parents[3] / "provd"
+
+
+async def broken(parts, links):
+    found = []
+    for link in sorted(links):
+        path, anchor = urldefrag(link)
+        response = await get(parts, path)
+        if response.status_code != 200 or (anchor and f'id="{anchor}"' not in await response.get_data(True)):
+            found.append(link)
+    return found
+
+
+async def test_all_links_of_the_manual_work_without_the_internet(parts):
+    links = set()
+    for address in map(address_of, manual.pages().values()):
+        page = Page(await html(parts, address))
+        links |= {urljoin(address, link) for link in page.all("href") if not link.startswith("https://")}
+        links |= set(page.all("src"))
+    assert {"/manual/files/deploy/dashboard-hosts.png", "/manual/add-machine#prepare-once"} <= links
+    assert await broken(parts, {link for link in links if link.startswith("/manual")}) == []
+    assert [link for link in links if link.endswith(".md") or not link.startswith("/")] == []
+
+
+async def test_each_link_of_the_dashboard_leads_to_its_section(parts):
+    sections = set()
+    for template in (PACKAGE / "web/templates").rglob("*.html"):
+        text = template.read_text()
+        sections |= set(re.findall(r"{% block manual %}/([^{]+)", text))
+        for arguments in re.findall(r"{{ manual\((.*?)\) }}", text):
+            sections |= set(re.findall(r'(?:^|else )"([\w#-]+)"', arguments))
+    assert {"updates", "updates#maintenance", "replace", "network-boot#images"} <= sections
+    assert await broken(parts, {f"/manual/{section}" for section in sections}) == []
+
+
+def test_each_page_that_a_message_names_exists():
+    text = "".join(file.read_text() for file in PACKAGE.rglob("*.py"))
+    named = set(re.findall(r"`provd manual ([a-z-]+)`", text))
+    assert named
+    assert named <= manual.pages().keys()
+
+
+def test_the_readme_lists_every_page():
+    start, *others = manual.pages().values()
+    assert [page.name for page in others if f"({page.path})" not in start.text] == []
+
+
+@pytest.mark.parametrize(
+    "path",
+    ["nothing", "..%2Fpyproject", "files/pyproject.toml", "files/deploy/examples/../../pyproject.toml"],
+)
+async def test_other_files_are_not_served(parts, path):
+    assert (await get(parts, f"/manual/{path}")).status_code == 404
+
+
+def test_html_in_a_page_stays_text():
+    page = Page(render(manual.Page("a", "a.md", "<script>alert(1)</script> [a](javascript:alert(1))")))
+    assert [tag for tag, _ in page.elements] == ["p"]
