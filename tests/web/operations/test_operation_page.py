@@ -152,7 +152,7 @@ async def test_a_failure_has_cause_evidence_and_advice(parts: Parts) -> None:
     assert all(text in page.text for text in (failure.cause, *failure.evidence, *failure.advice))
     links = page.all("href")
     assert all(f"#L{line.id}" in links for line in failure.lines)
-    assert links.count(f"#L{failure.lines[0].id}") == 3, "above, in its step, and its own"
+    assert links.count(f"#L{failure.lines[0].id}") == 2, "above, and its own"
     assert "/hosts/1#rebuild" in links
 
 
