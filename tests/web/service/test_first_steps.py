@@ -2,7 +2,7 @@
 
 import pytest
 
-from provd.config.provisioning import load_config
+from provd.settings.layers import load_settings
 from provd.store.database import now
 from provd.wiring import open_parts
 from web.page_lab import Page, app_of, get, html
@@ -11,8 +11,10 @@ BOOT_CHECKS = {"Network", "Image", "Root password", "Machines"}
 
 
 def new_installation(folder):
-    (folder / "provisioning.yaml").write_text("server: {auth: off}\n")
-    return open_parts(load_config(folder / "provisioning.yaml", {"STATE_DIRECTORY": str(folder)}), {})
+    (folder / "provisioning.yaml").write_text(
+        "server: {auth: off, public_url: 'http://127.0.0.1:8080'}\nhttps: off\n"
+    )
+    return open_parts(load_settings(folder / "provisioning.yaml", {"STATE_DIRECTORY": str(folder)}), {})
 
 
 async def choose(parts, guide):
