@@ -101,6 +101,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         watch_types = partial(parts.server_types.watch, partial(report_server_types, parts))
         await services.start(serving, "the watch of server-types.yaml", watch_types)
         await first_access.accept_environment_token(parts.fleet, environ)
+        await first_access.follow_configured_cluster(parts.fleet, parts.cluster_connection)
 
         # Before any machine can ask what to boot.
         await services.start(resume_operations, parts, RunMarker(runtime_dir(environ), parts.store))

@@ -35,6 +35,7 @@ from provd.cli.members.updates import (
     update_host,
     updates,
 )
+from provd.cli.onboarding.accounts import account
 from provd.cli.onboarding.connect import connect, disconnect, import_members
 from provd.cli.onboarding.inspection import inspect, install
 from provd.cli.onboarding.recovery import recovery
@@ -176,6 +177,7 @@ for command in (
     login,
     logout,
     sign_in,
+    account,
     session,
     token,
     recovery,

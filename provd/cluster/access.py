@@ -17,7 +17,7 @@ from provd.domain.errors import ConfigError, StoreError
 from provd.domain.hosts import Host, HostId, IPAddress
 from provd.domain.lifecycle import State
 from provd.domain.text.secrets import Secret
-from provd.store.cluster import created_cluster, own_access
+from provd.store.cluster import accounts, created_cluster, own_access
 from provd.store.cluster.created_cluster import CreatedCluster
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, Store
@@ -150,6 +150,7 @@ class ClusterAccess:
         sealed = self._seal.seal(token.text.reveal().encode(), _TOKEN)
         row = evolve(row, address=str(address), fingerprint=fingerprint, sealed_token=sealed)
         created_cluster.put(db, row)
+        accounts.follow_cluster(db, fingerprint)
 
     def set_token(self, db: Db, token: ApiToken) -> None:
         """Use it from now on, also in place of one from a file."""
@@ -163,6 +164,7 @@ class ClusterAccess:
         """Recognize the cluster that provd created by another member or certificate."""
         if (row := created_cluster.get(db)) is not None and row.exists:
             created_cluster.put(db, evolve(row, address=member.address, fingerprint=member.fingerprint))
+            accounts.add_certificates(db, [member.fingerprint])
 
     def _created(self) -> _Created | None:
         row = self.created

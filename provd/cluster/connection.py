@@ -32,7 +32,7 @@ from provd.domain.errors import ClusterFailed, Invalid, NotFound
 from provd.domain.lifecycle import ANSWERED
 from provd.domain.text.secrets import Secret
 from provd.store import hosts
-from provd.store.cluster import departures, known_guests, member_machines, members
+from provd.store.cluster import accounts, departures, known_guests, member_machines, members
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, Store, now
 from provd.store.host_changes import Fleet
@@ -353,16 +353,23 @@ class ClusterConnection:
         kept = (listed | self._leaving()) & set(known) | {configured}
         gone = [one.name for one in self._store.read(members.everyone) if one.name.lower() not in kept]
         identity = self._new_identity(seen, member)
+        certificates = self._new_certificates(candidate, seen)
 
         def write(db: Db) -> None:
             members.forget(db, gone)
             members.remember(db, seen)
+            accounts.add_certificates(db, certificates)
             if identity is not None:
                 self._access.identify_by(db, identity)
 
         is_changed = any(_is_changed(one, known.get(one.name.lower())) for one in seen)
-        if gone or identity is not None or is_changed or len(self.listed_last()) != len(seen):
+        if gone or identity is not None or is_changed or certificates or len(self.listed_last()) != len(seen):
             await self._store.write(write)
+
+    def _new_certificates(self, asked: Candidate, seen: Sequence[RememberedMember]) -> set[str]:
+        """None if `asked` belongs to a former cluster, which had a node at the same address."""
+        known = self._store.read(accounts.certificates)
+        return {one.fingerprint for one in seen} - known if asked.fingerprint in known else set()
 
     def _new_identity(self, seen: Sequence[RememberedMember], served_by: Member) -> RememberedMember | None:
         """The member that identifies a created or connected cluster, if the former one has changed or left.
@@ -386,7 +393,7 @@ class ClusterConnection:
                 continue  # `_remember` has stored it
             joined = self._joined.get(candidate.address)
             is_new = joined is not None and now() - joined < RELOADS_FOR
-            if key not in confirmed and (is_new or candidate.address in self._store.read(_being_installed)):
+            if key not in confirmed and (is_new or candidate.address in self._store.read(being_installed)):
                 continue
             if now() - self._warned.get(key, datetime.min.replace(tzinfo=now().tzinfo)) < WARN_AGAIN:
                 continue
@@ -436,7 +443,7 @@ def _nobody(failures: Sequence[ClusterFailed], avoid: Collection[str]) -> Cluste
     return kind("; ".join(dict.fromkeys(str(exc) for exc in failures)))
 
 
-def _being_installed(db: Db) -> set[str]:
+def being_installed(db: Db) -> set[str]:
     """The addresses of hosts whose new system has a certificate of its own until it has joined."""
     installed = [one for one in hosts.everyone(db) if one.state in ANSWERED]
     static = (one.options.address.cidr.ip for one in installed if one.options.address is not None)

@@ -305,8 +305,10 @@ class Event(StrEnum):
     """By the user, or by an admin who ended the session."""
     ACCESS_TOKEN_CREATED = "access.token_created"  # noqa: S105  # a name
     ACCESS_TOKEN_REVOKED = "access.token_revoked"  # noqa: S105  # a name
+    ACCESS_ROLE_CHANGED = "access.role_changed"
+    """A Proxmox VE account has got or lost a role."""
     ACCESS_REFUSED = "access.refused"
-    """An invalid sign-in link or token, or the role was not sufficient."""
+    """An invalid sign-in link, password or token, or the role was not sufficient."""
 
     NOTIFICATION_FAILED = "notification.failed"
     """provd tries again."""

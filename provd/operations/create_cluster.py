@@ -19,7 +19,15 @@ from provd.operations.rebuild import RebuildRequest, RebuildStarter, check_selec
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport, run_checks
 from provd.store import operations
-from provd.store.cluster import created_cluster, hosted_members, member_machines, members, renewals, schedule
+from provd.store.cluster import (
+    accounts,
+    created_cluster,
+    hosted_members,
+    member_machines,
+    members,
+    renewals,
+    schedule,
+)
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 
@@ -133,6 +141,7 @@ def require_no_operations(db: Db) -> None:
 def forget_cluster(change: Change) -> None:
     """The machines of its members stay known, so that none is erased unchecked."""
     created_cluster.forget(change.db)
+    accounts.follow_cluster(change.db, "")
     member_machines.retire(change.db)
     renewals.end(change.db, change.at)  # it would go on with the next cluster
     schedule.remove(change.db)

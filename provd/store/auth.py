@@ -14,7 +14,7 @@ from provd.domain.roles import Role
 from provd.store.database import Db, moment, optional_moment, timestamp
 
 TOKEN_COLUMNS = "id, name, role, created_at, expires_at, last_used_at, revoked_at"  # noqa: S105  # no token
-SESSION_COLUMNS = "id, user, role, address, browser, created_at, last_seen_at"
+SESSION_COLUMNS = "id, user, role, account, address, browser, created_at, last_seen_at"
 
 
 @frozen(kw_only=True)
@@ -42,6 +42,8 @@ class User:
     name: str = ""
     """Empty: the session has no name."""
     role: Role = Role.ADMIN
+    account: str | None = None
+    """The Proxmox VE account that has signed in. None for a link, whatever its name."""
 
 
 @frozen(kw_only=True)
@@ -151,12 +153,14 @@ def add_session(
     db: Db, hash: bytes, at: datetime, user: User, address: str = "", browser: str = ""
 ) -> Session:
     row = db.execute(
-        f"""INSERT INTO sessions (hash, user, role, address, browser, created_at, last_seen_at)
-            VALUES (:hash, :user, :role, :address, :browser, :at, :at) RETURNING {SESSION_COLUMNS}""",
+        f"""INSERT INTO sessions (hash, user, role, account, address, browser, created_at, last_seen_at)
+            VALUES (:hash, :user, :role, :account, :address, :browser, :at, :at)
+            RETURNING {SESSION_COLUMNS}""",
         {
             "hash": hash,
             "user": user.name,
             "role": user.role,
+            "account": user.account,
             "address": address,
             "browser": browser,
             "at": timestamp(at),
@@ -216,7 +220,7 @@ def _token(row: sqlite3.Row) -> Token:
 def _session(row: sqlite3.Row) -> Session:
     return Session(
         id=row["id"],
-        user=User(name=row["user"], role=Role(row["role"])),
+        user=User(name=row["user"], role=Role(row["role"]), account=row["account"]),
         address=row["address"],
         browser=row["browser"],
         created_at=moment(row["created_at"]),

@@ -33,8 +33,17 @@ class RateLimit:
 
     def exhausted(self, key: Hashable = None) -> bool:
         """Whether `key` cannot be used now."""
+        return self.wait(key) > ROUNDING
+
+    def wait(self, key: Hashable = None) -> float:
+        """The seconds until `key` can be used."""
         missing = self._full_at.get(key, 0.0) - trio.current_time()
-        return missing > (self.burst - 1) * self.seconds + ROUNDING
+        return max(0.0, missing - (self.burst - 1) * self.seconds)
+
+    def give_back(self, key: Hashable = None) -> None:
+        """Undo one use."""
+        if key in self._full_at:
+            self._full_at[key] -= self.seconds
 
     def reset(self, key: Hashable = None) -> None:
         self._full_at.pop(key, None)

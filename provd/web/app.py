@@ -8,6 +8,7 @@ from quart_trio import QuartTrio
 from werkzeug.exceptions import HTTPException
 from werkzeug.routing import IntegerConverter, Map
 
+from provd.cluster.account_login import AccountLogin
 from provd.deprecated import routes as deprecated_routes
 from provd.domain.errors import NotFound
 from provd.store import activity
@@ -44,6 +45,7 @@ from provd.web.rendering import Pages
 from provd.web.report import api as report_api
 from provd.web.service import (
     access,
+    accounts,
     api_docs,
     backup,
     command_logins,
@@ -85,6 +87,7 @@ def create_app(parts: Parts) -> QuartTrio:
             auth=server.auth,
         ),
         parts.fleet,
+        AccountLogin(parts.cluster_connection, parts.store),
     )
     compression.install(app)
     app.register_blueprint(boot.blueprint(parts.boot_scripts, parts.installer_requests, parts.live_reports))
@@ -112,6 +115,7 @@ def create_app(parts: Parts) -> QuartTrio:
     logins = command_logins.Logins()
     app.register_blueprint(command_logins.blueprint(parts.fleet, logins))
     app.register_blueprint(access.blueprint(parts.config, parts.fleet, pages, logins))
+    app.register_blueprint(accounts.blueprint(parts.fleet))
     app.register_blueprint(backup.blueprint(parts.store))
     app.register_blueprint(cluster.blueprint(parts, pages))
     app.register_blueprint(first_steps.blueprint(parts))

@@ -1,4 +1,4 @@
-// The page of sessions and tokens.
+// The page of accounts, sessions and tokens.
 
 import { call } from "../common/api.js";
 import { attempt } from "../common/attempt.js";
@@ -23,6 +23,19 @@ byId("main").addEventListener("click", async ({ target }) => {
   const role = button.parentElement.querySelector("select").value;
   await attempt(() => call(answer, `/api/logins/${login}`, answer === "POST" ? { role } : undefined));
   await refresh();
+});
+
+byId("main").addEventListener("click", ({ target }) => {
+  const button = target.closest("[data-account]");
+  if (!button) return;
+  byId("account-name").value = button.dataset.account;
+  byId("account-role").value = button.dataset.role;
+});
+
+wireForm("account-form", async ({ name, role }) => {
+  await call("PUT", `/api/accounts/${encodeURIComponent(name)}`, { role });
+  byId("account-dialog").close();
+  refresh();
 });
 
 wireForm("end-form", async () => {

@@ -1,20 +1,26 @@
 """/access: logins and permissions."""
 
 import hmac
+import time
+from collections.abc import Sequence
 from typing import Any
 
 from deploy.lab.cluster.options import text
 from deploy.lab.cluster.pveum import remove_user
 from deploy.lab.cluster.request import Request
+from deploy.lab.cluster.state import Account
 from deploy.lab.cluster.tickets import EVERYTHING, ROOT, ApiError
 
 FAILED = "authentication failure"
+RECOVERY_KEY = "0123-4567-89ab-cdef"
+YUBICO_OTP = "cccccbhuinjdrvtgbgbrbcikjvfckhhrgrrcchfdvnlv"
 
 
 def domains(request: Request) -> Any:
     return [
         {"realm": "pam", "type": "pam", "comment": "Linux PAM standard authentication"},
         {"realm": "pve", "type": "pve", "comment": "Proxmox VE authentication server"},
+        *({"realm": name, "type": kind} for name, kind in request.state.realms.items()),
     ]
 
 
@@ -23,44 +29,58 @@ def no_ticket(request: Request) -> None:
 
 
 def create_ticket(request: Request) -> Any:
-    """Only root@pam has a password, and each node has its own."""
+    """Each node has its own password for root@pam. All failures look the same."""
     optional = dict.fromkeys(("realm", "otp", "tfa-challenge", "path", "privs", "new-format"), text)
     values = request.checked({"username": text, "password": text}, optional)
     user, password = str(values["username"]), str(values["password"])
     if "@" not in user:
         user = f"{user}@{values.get('realm', 'pam')}"
-    if user != ROOT:
-        raise ApiError(401, FAILED)
+    user, account = _account(request, user)
+    authority, kinds = request.view.authority, (account.tfa or "").split()
     if "tfa-challenge" in values:
-        return _second_factor(request, str(values["tfa-challenge"]), password)
-    node = request.state.nodes[request.view.node]
-    if not node.root_password or not hmac.compare_digest(password.encode(), node.root_password.encode()):
+        genuine = authority.user_of(str(values["tfa-challenge"]), user) is not None
+        if not genuine or not _is_second_factor(request, kinds, password):
+            raise ApiError(401, FAILED)
+        return _session(request, user)
+    if authority.user_of(password) in (user, ROOT):  # A ticket replaces both factors.
+        return _session(request, user)
+    if not account.password or not hmac.compare_digest(password.encode(), account.password.encode()):
         raise ApiError(401, FAILED)
-    if request.state.tfa is None:
-        return _session(request)
-    ticket = request.view.authority.tfa_challenge(request.state.tfa)
-    return {**_base(request, ticket), "NeedTFA": 1}
+    if not kinds:
+        return _session(request, user)
+    return {**_base(request, user, authority.tfa_challenge(user, kinds)), "NeedTFA": 1}
 
 
-def _second_factor(request: Request, challenge: str, answer: str) -> Any:
-    genuine = (request.view.authority.user_of(challenge) or "").startswith("!tfa!")
-    if not genuine or request.state.tfa != "totp" or answer != f"totp:{request.state.totp_code}":
+def _account(request: Request, user: str) -> tuple[str, Account]:
+    """An enabled account, with the name that the cluster has for it."""
+    state = request.state
+    if user == ROOT:
+        return user, Account(password=state.nodes[request.view.node].root_password, tfa=state.tfa)
+    if state.realms.get(user.rpartition("@")[2]) == "ad":
+        user = next((name for name in state.accounts if name.lower() == user.lower()), user)
+    account = state.accounts.get(user)
+    if account is None or not account.enabled or 0 < account.expire < time.time():
         raise ApiError(401, FAILED)
-    return _session(request)
+    return user, account
 
 
-def _session(request: Request) -> dict[str, Any]:
+def _is_second_factor(request: Request, kinds: Sequence[str], answer: str) -> bool:
+    codes = {"totp": request.state.totp_code, "recovery": RECOVERY_KEY, "yubico": YUBICO_OTP}
+    kind, _, code = answer.partition(":")
+    return kind in kinds and codes.get(kind) == code
+
+
+def _session(request: Request, user: str) -> dict[str, Any]:
     groups = {"nodes": "Sys.", "vms": "VM.", "access": "Permissions.", "storage": "Datastore.", "dc": "Sys."}
-    cap = {
-        group: {name: 1 for name in EVERYTHING if name.startswith(prefix)} for group, prefix in groups.items()
-    }
-    return {**_base(request, request.view.authority.ticket(ROOT)), "cap": cap}
+    has = EVERYTHING if user == ROOT else ()
+    cap = {group: {name: 1 for name in has if name.startswith(prefix)} for group, prefix in groups.items()}
+    return {**_base(request, user, request.view.authority.ticket(user)), "cap": cap}
 
 
-def _base(request: Request, ticket: str) -> dict[str, Any]:
+def _base(request: Request, user: str, ticket: str) -> dict[str, Any]:
     name = {"clustername": request.state.name} if request.state.name else {}
-    token = request.view.authority.csrf_token(ROOT)
-    return {"username": ROOT, "ticket": ticket, "CSRFPreventionToken": token, **name}
+    token = request.view.authority.csrf_token(user)
+    return {"username": user, "ticket": ticket, "CSRFPreventionToken": token, **name}
 
 
 def users(request: Request) -> Any:

@@ -109,6 +109,16 @@ class Token:
 
 
 @define(kw_only=True)
+class Account:
+    """A user with a password, other than root@pam."""
+
+    password: str
+    enabled: bool = True
+    expire: float = 0.0  # Unix time; 0 is never
+    tfa: str | None = None  # like `ClusterState.tfa`
+
+
+@define(kw_only=True)
 class Guest:
     vmid: int
     node: str
@@ -196,8 +206,10 @@ class ClusterState:
     lock_held_until: float | None = None  # Unix time
     read_only_until: float = 0.0  # Unix time at which pmxcfs of a new cluster connects to corosync
     quorum_regained_at: float = 0.0  # Unix time of the `pvecm expected` that gave quorum back
-    tfa: str | None = None  # "totp" or "webauthn", on root@pam
+    tfa: str | None = None  # of root@pam: "totp", "recovery", "yubico" or "webauthn", separated by spaces
     totp_code: str = "123456"
+    accounts: dict[str, Account] = Factory(dict)  # "user@realm"
+    realms: dict[str, str] = Factory(dict)  # the types of those beside pam and pve; "ad" ignores case
     tokens: dict[str, Token] = Factory(dict)  # "user@realm!id"
     users: dict[str, dict[str, list[str]]] = Factory(dict)  # "user@realm": privileges by ACL path
     guests: list[Guest] = Factory(list)
@@ -263,6 +275,7 @@ class ClusterState:
         kinds: dict[str, Any] = {
             "nodes": ClusterNode,
             "tokens": Token,
+            "accounts": Account,
             "guests": Guest,
             "ha_resources": HaResource,
             "ha_rules": HaRule,

@@ -6,11 +6,12 @@ Messages and order follow PVE::HTTPServer and PVE::AccessControl of PVE 8.1 to 9
 import base64
 import hashlib
 import hmac
+import json
 import re
 import time
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from pathlib import Path
-from urllib.parse import unquote
+from urllib.parse import quote, unquote
 
 from attrs import frozen
 
@@ -60,18 +61,22 @@ class Authority:
     def ticket(self, user: str) -> str:
         return self._signed(f"PVE:{user}:{int(time.time()):08X}")
 
-    def tfa_challenge(self, kind: str) -> str:
-        """The ticket after the first factor, which is only valid for the second one."""
-        return self._signed(f"PVE:!tfa!%7B%22{kind}%22%3Atrue%7D:{int(time.time()):08X}")
+    def tfa_challenge(self, user: str, kinds: Sequence[str]) -> str:
+        """The ticket after the first factor, which is only valid for the second one of this user."""
+        offer = json.dumps(
+            {kind: [0] if kind == "recovery" else True for kind in kinds}, separators=(",", ":")
+        )
+        text = f"PVE:!tfa!{quote(offer, safe='')}:{int(time.time()):08X}"
+        return f"{text}::{self._signature(text + user)}"
 
     def csrf_token(self, user: str) -> str:
         stamp = f"{int(time.time()):08X}"
         return f"{stamp}:{self._signature(f'{stamp}:{user}')}"
 
-    def user_of(self, ticket: str) -> str | None:
-        """None for an expired or forged ticket, or one from before a join."""
+    def user_of(self, ticket: str, challenged: str = "") -> str | None:
+        """None for an expired or forged ticket, or one from before a join. A challenge needs its user."""
         found = TICKET.fullmatch(ticket)
-        if found is None or not _same(found[4], self._signature(found[1])):
+        if found is None or not _same(found[4], self._signature(found[1] + challenged)):
             return None
         return found[2] if self._is_fresh(found[3]) else None
 
@@ -101,11 +106,11 @@ def authenticate(
     if ticket is None:
         raise ApiError(401, "No ticket")
     user = authority.user_of(ticket)
-    if user is None or user.startswith("!tfa!"):
+    if user is None:
         raise _failed(state, "permission denied - invalid PVE ticket")
     if method != "GET" and not authority.csrf_is_good(headers.get("csrfpreventiontoken", ""), user):
         raise ApiError(401, "Permission denied - invalid csrf token")
-    return Caller(user, {"/": list(EVERYTHING)})
+    return Caller(user, {"/": list(EVERYTHING)} if user == ROOT else state.users.get(user, {}))
 
 
 def token_in(headers: Mapping[str, str]) -> str | None:

@@ -21,6 +21,7 @@ from attrs import define, evolve, field, frozen
 from provd.cluster.api.repeats import Interrupted, Repeats
 from provd.cluster.api.responses import parse, read_response, rows, unexpected
 from provd.cluster.credentials.api_token import ApiToken
+from provd.domain.accounts import ROOT
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.text.secrets import Secret
@@ -34,8 +35,6 @@ from provd.system.http_client import (
     find_mismatch,
     open_client,
 )
-
-ROOT = "root@pam"
 
 DIRECT_SECONDS = 2.0
 """Time limit for asking another node itself. provd may have no route to its address."""
@@ -134,6 +133,8 @@ class Ticket:
     CSRFPreventionToken: str = field(default="", repr=False)
     """Required for requests that change something. Missing if a second factor is needed."""
     NeedTFA: bool = False
+    username: str = ""
+    """As Proxmox VE spells it."""
 
 
 @define(eq=False)
@@ -174,10 +175,12 @@ class Member:
             )
         self.use_ticket(answer)
 
-    async def request_ticket(self, password: Secret, *, challenge: str = "") -> Ticket | None:
+    async def request_ticket(
+        self, password: Secret, *, user: str = ROOT, challenge: str = ""
+    ) -> Ticket | None:
         """None: it was rejected. With the ticket of a `challenge`, `password` is the second factor."""
         path = "/access/ticket"
-        form = {"username": ROOT, "password": password.reveal()}
+        form = {"username": user, "password": password.reveal()}
         response = await self.send("POST", path, form | ({"tfa-challenge": challenge} if challenge else {}))
         if response.status_code == 401:
             return None
@@ -272,7 +275,7 @@ class Member:
         fingerprint = (await self.fingerprints()).get(node)
         if address is None or fingerprint is None:
             return None
-        async with _connect(str(address), int(self.name.rpartition(":")[2]), fingerprint) as other:
+        async with connect(str(address), int(self.name.rpartition(":")[2]), fingerprint) as other:
             other.headers = self.headers
             response = await other.send("GET", path)
         return response if response.status_code != 401 else None
@@ -293,13 +296,13 @@ async def check_certificate(address: str, port: int, fingerprint: str) -> None:
 
     Raises `CertificateChanged` if it differs, and `ClusterFailed` if there is no answer.
     """
-    async with _connect(address, port, fingerprint) as member:
+    async with connect(address, port, fingerprint) as member:
         await member.send("GET", "/version")
 
 
 async def read_clock(address: str, port: int, fingerprint: str) -> datetime:
     """The time on a member. Needs no login. Raises `ClusterFailed`."""
-    async with _connect(address, port, fingerprint) as member:
+    async with connect(address, port, fingerprint) as member:
         # pveproxy answers this path without a login. For others it waits three seconds.
         response = await member.send("GET", "/access/domains")
     try:
@@ -309,7 +312,7 @@ async def read_clock(address: str, port: int, fingerprint: str) -> datetime:
 
 
 @asynccontextmanager
-async def _connect(address: str, port: int, fingerprint: str) -> AsyncIterator[Member]:
+async def connect(address: str, port: int, fingerprint: str) -> AsyncIterator[Member]:
     """A new connection without a login."""
     async with open_client(fingerprint=fingerprint) as client:
         yield Member.at(address, port, client)

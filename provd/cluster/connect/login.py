@@ -1,4 +1,4 @@
-"""Logs in as root@pam for an operator who is present, so that a second factor is possible.
+"""Logins of an operator who is present, so that a second factor is possible.
 
 After the password, the ticket is `PVE:!tfa!JSON:TIME::SIGNATURE`, and the JSON has the kinds of second
 factors. The response is `KIND:CODE` in place of the password (pve-access-control 9.1).
@@ -6,6 +6,7 @@ factors. The response is `KIND:CODE` in place of the password (pve-access-contro
 
 import json
 import re
+from collections.abc import Iterable
 from urllib.parse import unquote
 
 from provd.cluster.api.member import CertificateChanged, Member, Ticket
@@ -23,7 +24,7 @@ FIELD = "second_factor"
 
 
 async def log_in(member: Member, password: Secret, second_factor: Secret | None) -> None:
-    """Raises `Invalid` for what the operator has entered, and `ClusterFailed`."""
+    """As root@pam. Raises `Invalid` for what the operator has entered, and `ClusterFailed`."""
     try:
         ticket = await member.request_ticket(password)
     except CertificateChanged as exc:
@@ -44,24 +45,32 @@ async def log_in(member: Member, password: Secret, second_factor: Secret | None)
 
 def respond(challenge: Ticket, second_factor: Secret | None) -> Secret:
     """Raises `Invalid` for a code that cannot be right, because Proxmox VE counts wrong ones."""
-    kinds = _offered(challenge.ticket)
+    kinds = offered(challenge)
     if not kinds:
         raise Invalid(
             "the user root@pam has only a second factor that works in the browser, or its codes are locked. "
             "Add TOTP or recovery keys under Datacenter > Permissions > Two Factor, and try again"
         )
-    code = "".join(second_factor.reveal().split()).lower() if second_factor else ""
-    for kind in kinds:
-        if re.fullmatch(KINDS[kind][1], code):
-            return Secret(f"{kind}:{code}")
-    wanted = " or ".join(KINDS[kind][0] for kind in kinds)
-    reason = f"the user root@pam has a second factor. Enter {wanted}"
+    if second_factor and (response := response_to(challenge, second_factor)):
+        return response
+    reason = f"the user root@pam has a second factor. Enter {describe(kinds)}"
     raise Invalid(reason, FIELD, [((FIELD,), reason)])
 
 
-def _offered(ticket: str) -> list[str]:
+def response_to(challenge: Ticket, second_factor: Secret) -> Secret | None:
+    """None: the code has the form of no kind that the account has."""
+    code = "".join(second_factor.reveal().split()).lower()
+    kind = next((kind for kind in offered(challenge) if re.fullmatch(KINDS[kind][1], code)), None)
+    return Secret(f"{kind}:{code}") if kind is not None else None
+
+
+def describe(kinds: Iterable[str]) -> str:
+    return " or ".join(KINDS[kind][0] for kind in kinds)
+
+
+def offered(ticket: Ticket) -> list[str]:
     """All kinds, if the ticket has another form than the known one."""
-    found = re.match(r"PVE:!tfa!([^:]*):", ticket)
+    found = re.match(r"PVE:!tfa!([^:]*):", ticket.ticket)
     try:
         challenge = json.loads(unquote(found[1])) if found else None
     except (ValueError, RecursionError):

@@ -10,6 +10,7 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.domain.hosts import OperationId
+from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Guests, Kind, Stage
 from provd.store.database import Db, moment, timestamp
 
@@ -75,6 +76,17 @@ def returning(db: Db) -> frozenset[str]:
         (Stage.LEFT, Kind.DECOMMISSION),
     )
     return frozenset(row["node"] for row in rows)
+
+
+def gone(db: Db) -> frozenset[str]:
+    """Nodes that provd has removed or replaced, and that are not back yet. The names are lower case."""
+    rows = db.execute(
+        """SELECT lower(node) FROM departures
+             JOIN operations ON operations.id = operation_id JOIN hosts ON hosts.id = host_id
+            WHERE (stage = ? OR kind = ?) AND (outcome IS NULL OR state != ?)""",
+        (Stage.LEFT, Kind.REPLACE, State.READY),
+    )
+    return frozenset(row[0] for row in rows)
 
 
 def changing(db: Db, *, except_for: OperationId | None = None) -> frozenset[str]:

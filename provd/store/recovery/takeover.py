@@ -10,7 +10,7 @@ from provd.store.database import Db
 
 Kept = Mapping[str, Sequence[dict[str, Any]]]
 
-_KEPT = ("sessions", "sign_in_links", "tokens", "images", "cluster_members")
+_KEPT = ("sessions", "sign_in_links", "tokens", "accounts", "images", "cluster_members")
 """Who can use this provd, the images on its disk, and what it has just learned about the members."""
 
 

@@ -1,8 +1,9 @@
 """API tokens for programs, sign-in links and sessions for browsers.
 
-There are no passwords: anyone who can run `provd token` on this machine can create tokens and links. A link
-starts one session in one browser. All of them have 256 random bits, and the database stores only hashes, so
-that a stolen backup is useless. `request_security.py` decides which paths need which role.
+provd has no passwords: anyone who can run `provd token` on this machine can create tokens and links. A link
+or a Proxmox VE account starts one session in one browser. All secrets have 256 random bits, and the database
+stores only hashes, so that a stolen backup is useless. `request_security.py` decides which paths need which
+role.
 """
 
 import logging
@@ -18,6 +19,7 @@ from provd.domain.roles import Role
 from provd.domain.text.secrets import Secret
 from provd.store import auth as rows
 from provd.store.auth import Session, Token, User
+from provd.store.cluster import accounts
 from provd.store.database import Db, Store, now
 from provd.store.host_changes import Change, Fleet
 from provd.system.rate_limit import RateLimit
@@ -209,17 +211,33 @@ class Authenticator:
 
     async def open_session(self, link_token: Secret, address: str = "", browser: str = "") -> Secret | None:
         """Use a sign-in link. None if it is unknown, used, or expired."""
+        at = self._clock()
+        return await self._open(lambda db: rows.use_link(db, link_token.digest(), at), address, browser)
+
+    async def open_account_session(
+        self, account: str, fingerprint: str, address: str, browser: str
+    ) -> Secret | None:
+        """The node with this certificate has accepted `account`. None if it has no role in that cluster."""
+
+        def user(db: Db) -> User | None:
+            role = accounts.roles(db).get(account) if accounts.belong_to(db, fingerprint) else None
+            return User(name=account, role=role, account=account) if role is not None else None
+
+        return await self._open(user, address, browser)
+
+    async def _open(self, find: Callable[[Db], User | None], address: str, browser: str) -> Secret | None:
         secret, at = Secret.random(), self._clock()
 
         def work(change: Change) -> bool:
-            user = rows.use_link(change.db, link_token.digest(), at)
+            user = find(change.db)
             if user is None:
                 return False
             rows.forget_sessions(
                 change.db, created_before=at - SESSION_LIFETIME, seen_before=at - SESSION_IDLE
             )
             session = rows.add_session(change.db, secret.digest(), at, user, address, browser)
-            message = f"{session.name} signed in with the role {user.role} from {address} ({browser})"
+            how = " through Proxmox VE" if user.account else ""
+            message = f"{session.name} signed in{how} with the role {user.role} from {address} ({browser})"
             change.note(NewActivity(event=Event.ACCESS_SIGNED_IN, message=message))
             return True
 

@@ -1,4 +1,4 @@
-"""The first access to provd: with a sign-in link in the log, or a token in the environment."""
+"""The first access to provd: with a link in the log, a token in the environment, or the cluster's root."""
 
 import logging
 from collections.abc import Mapping
@@ -6,11 +6,15 @@ from datetime import timedelta
 
 import trio
 
+from provd.cluster.connection import ClusterConnection
 from provd.config.provisioning import Config
+from provd.domain.accounts import ROOT
+from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.text.secrets import Secret
 from provd.store import auth as auth_rows
+from provd.store.cluster import accounts
 from provd.store.database import Store
-from provd.store.host_changes import Fleet
+from provd.store.host_changes import Change, Fleet
 from provd.web.http import auth
 from provd.web.http.tls import fingerprint_to_compare
 
@@ -27,6 +31,26 @@ async def accept_environment_token(fleet: Fleet, environ: Mapping[str, str]) -> 
         await auth.accept_token(fleet, auth.ENVIRONMENT, Secret(token))
     else:
         await auth.end_token(fleet, auth.ENVIRONMENT)
+
+
+async def follow_configured_cluster(fleet: Fleet, connection: ClusterConnection) -> None:
+    """provisioning.yaml can name another cluster at each start."""
+    fingerprint = connection.section.join_fingerprint
+    # At the first start after an upgrade, the configured certificate can be one that a rebuild has replaced.
+    known = () if fleet.store.read(accounts.certificates) else connection.remembered()
+
+    def work(change: Change) -> None:
+        lost = [name for name in accounts.roles(change.db) if name != ROOT]
+        accounts.follow_cluster(change.db, fingerprint)
+        accounts.add_certificates(change.db, [one.fingerprint for one in known])
+        if lost:
+            message = (
+                f"removed the roles of {', '.join(lost)}: the configuration no longer names their cluster"
+            )
+            change.note(NewActivity(event=Event.ACCESS_ROLE_CHANGED, message=message, level=Level.WARNING))
+
+    if not fleet.store.read(lambda db: accounts.belong_to(db, fingerprint)):
+        await fleet.change(work)
 
 
 async def log_sign_in_links(config: Config, store: Store) -> None:

@@ -210,7 +210,7 @@ DESCRIPTIONS = {
 
 
 TAGS = {
-    **dict.fromkeys(("logins", "sessions", "sign-in-links", "tokens"), "access"),
+    **dict.fromkeys(("accounts", "logins", "sessions", "sign-in-links", "tokens"), "access"),
     **dict.fromkeys(("backup", "healthz", "metrics", "openapi", "readiness", "status"), "service"),
     "events": "activity",
     "sightings": "machines",

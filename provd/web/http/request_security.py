@@ -21,6 +21,7 @@ from quart import Quart, Request, Response, g, redirect, request
 from quart.typing import ResponseReturnValue
 from werkzeug.wrappers import Response as WerkzeugResponse
 
+from provd.cluster.account_login import AccountLogin
 from provd.domain.roles import Role
 from provd.store.host_changes import Fleet
 from provd.system.own_machine import is_own
@@ -138,7 +139,7 @@ ROUTES = (
     RouteClass(r"/api/logins(/token)?", Plane.PUBLIC, 1 * KIB, Body.JSON),
     RouteClass(r"/api/tokens/own", Plane.OPERATOR, 0, write=Role.VIEW),
     RouteClass(
-        r"/api/(sessions|tokens|sign-in-links|logins|backup)(/{})?",
+        r"/api/(accounts|sessions|tokens|sign-in-links|logins|backup)(/{})?",
         Plane.OPERATOR,
         1 * KIB,
         Body.JSON,
@@ -179,8 +180,8 @@ class SecurityConfig:
     auth: bool = True
 
 
-def install(app: Quart, config: SecurityConfig, fleet: Fleet) -> None:
-    """Add these checks to all routes of `app`, and the sign-in pages.
+def install(app: Quart, config: SecurityConfig, fleet: Fleet, cluster: AccountLogin | None = None) -> None:
+    """Add these checks to all routes of `app`, and the sign-in pages. `cluster` checks passwords.
 
     Handlers get `g.actor` (the user, for the activity log), `g.visitor`, `g.auth_off`, and `g.still_valid`
     for long responses. The body has been read and its size checked.
@@ -236,6 +237,8 @@ def install(app: Quart, config: SecurityConfig, fleet: Fleet) -> None:
                 authenticator.report_refusal(visitor.name, f"{request.method} {request.path} needs {needed}")
                 lacks = f"{visitor.name} has the role {visitor.role}, but this needs {needed}"
                 command = "token create NAME" if visitor.by_token else "sign-in"
+                if visitor.session is not None and visitor.session.user.account:
+                    command = f"account add {visitor.name}"
                 return refusal(403, f"{lacks}. Use `provd {command} --role {needed}`")
             g.visitor, g.actor, g.still_valid = visitor, visitor.name, visitor.still_valid
         if route.plane is not Plane.MACHINE and not from_our_page(request, visitor, own_origin):
@@ -250,7 +253,7 @@ def install(app: Quart, config: SecurityConfig, fleet: Fleet) -> None:
             response.headers.setdefault("Cache-Control", "no-store")
         return response
 
-    app.register_blueprint(sign_in.blueprint(authenticator, own_origin))
+    app.register_blueprint(sign_in.blueprint(authenticator, own_origin, cluster, is_private))
 
 
 def unclassified(app: Quart) -> list[str]:
@@ -374,7 +377,7 @@ def local_user(request: Request) -> Actor | None:
 
 def unauthorized(route: RouteClass) -> Response | WerkzeugResponse:
     if route.page:
-        return redirect("/sign-in", 302)
+        return redirect(sign_in.url_for_request(), 302)
     response = problem(
         401, detail="a token is needed: Authorization: Bearer provd_…, created with `provd token create`"
     )

@@ -1,13 +1,29 @@
-"""The sign-in page: exchanges a link for a session in this browser."""
+"""The sign-in page: exchanges a link, or the login of a Proxmox VE account, for a session in this browser."""
 
-from urllib.parse import parse_qs
+import re
+from collections.abc import Callable, Mapping
+from urllib.parse import parse_qsl, quote, urlencode
 
-from quart import Blueprint, redirect, render_template, request
+from quart import Blueprint, Request, make_response, redirect, render_template, request
 from quart.typing import ResponseReturnValue
+from werkzeug.wrappers import Response
 
+from provd.cluster.account_login import AccountLogin
+from provd.cluster.connect.login import describe
 from provd.domain.text.secrets import Secret
+from provd.web.http.account_sign_in import (
+    HALF_LOGIN_SECONDS,
+    AccountSignIn,
+    Browser,
+    HalfLogin,
+    NoNode,
+    NotSignedIn,
+    TooManyAttempts,
+)
 from provd.web.http.auth import COOKIE, SESSION_LIFETIME, Authenticator, end_session
 from provd.web.rendering import chosen_theme
+
+Form = Mapping[str, str]
 
 BROWSERS = {"Edg/": "Edge", "Firefox/": "Firefox", "Chrome/": "Chrome", "Safari/": "Safari"}
 SYSTEMS = {
@@ -20,35 +36,45 @@ SYSTEMS = {
 }
 """Words in User-Agent headers. The first match applies."""
 
+HALF_LOGIN_COOKIE = "provd_half_login"
+UNAUTHORIZED = {"WWW-Authenticate": "Bearer"}
+OWN_PAGE = re.compile(r"/(?!/)[!-\[\]-~]{0,1000}")
+"""A path on this server. Browsers read a backslash as a slash, and skip tabs."""
 
-def blueprint(authenticator: Authenticator, own_origin: str) -> Blueprint:
+
+def blueprint(
+    authenticator: Authenticator,
+    own_origin: str,
+    cluster: AccountLogin | None,
+    is_private: Callable[[Request], bool],
+) -> Blueprint:
     """`/sign-in` and `/sign-out`, which work without JavaScript.
 
     A GET does not use the link, because mail and chat programs preview links. The page posts the token back.
     `own_origin`: scheme, host and port of the URL for people.
     """
     pages = Blueprint("sign_in", __name__, template_folder="../templates")
+    accounts = AccountSignIn(cluster, authenticator) if cluster is not None and authenticator.auth else None
 
     def secure() -> bool:
         """Whether the cookie is only sent over HTTPS. An unknown reverse proxy does not tell the scheme."""
         return request.scheme == "https" or own_origin == f"https://{request.host}".lower()
 
-    @pages.get("/sign-in")
-    async def show() -> ResponseReturnValue:
-        token = request.args.get("token", "")
-        cookie = request.cookies.get(COOKIE)
-        if not token and await authenticator.authenticate(None, cookie) is not None:
-            return redirect("/")
-        return await _page(token=token)
+    def with_cluster() -> AccountSignIn | None:
+        return accounts if accounts is not None and accounts.cluster.has_cluster else None
 
-    @pages.post("/sign-in")
-    async def sign_in() -> ResponseReturnValue:
-        address, browser = request.remote_addr or "", browser_name(request.headers.get("User-Agent", ""))
-        session = await authenticator.open_session(Secret(await _posted("token")), address, browser)
-        if session is None:
-            authenticator.report_refusal("a sign-in", f"the link from {address} is not valid")
-            return await _page(refused=True), 401, {"WWW-Authenticate": "Bearer"}
-        response = redirect("/", 303)
+    async def first_step(**values: object) -> str:
+        """The page has a form for the password only if that can work."""
+        offered = with_cluster()
+        if offered is None:
+            return await _page(**values)
+        if not is_private(request):
+            return await _page(**values, needs_https=True)
+        realms = await offered.realms()
+        return await _page(**values, realms=realms, no_node=not realms)
+
+    def signed_in(session: Secret) -> Response:
+        response = redirect(_next_page(), 303)
         response.set_cookie(
             COOKIE,
             session.reveal(),
@@ -59,6 +85,67 @@ def blueprint(authenticator: Authenticator, own_origin: str) -> Blueprint:
             samesite="Lax",
         )
         return response
+
+    @pages.get("/sign-in")
+    async def show() -> ResponseReturnValue:
+        if token := request.args.get("token", ""):
+            return await _page(token=token)
+        if await authenticator.authenticate(None, request.cookies.get(COOKIE)) is not None:
+            return redirect(_next_page())
+        return await first_step()
+
+    @pages.post("/sign-in")
+    async def sign_in() -> ResponseReturnValue:
+        browser = Browser(request.remote_addr or "", browser_name(request.headers.get("User-Agent", "")))
+        form = await _posted()
+        if "username" not in form and "code" not in form:
+            return await with_link(Secret(form.get("token", "")), browser)
+        offered = with_cluster()
+        if offered is None:
+            return await first_step(problem="provd has no cluster that could check an account."), 409
+        if not is_private(request):
+            return await first_step(), 403
+        return await (with_code if "code" in form else with_password)(offered, form, browser)
+
+    async def with_link(token: Secret, browser: Browser) -> ResponseReturnValue:
+        session = await authenticator.open_session(token, browser.address, browser.name)
+        if session is None:
+            authenticator.report_refusal("a sign-in", f"the link from {browser.address} is not valid")
+            return await first_step(refused=True), 401, UNAUTHORIZED
+        return signed_in(session)
+
+    async def with_password(offered: AccountSignIn, form: Form, browser: Browser) -> ResponseReturnValue:
+        user, realm = form["username"].strip(), form.get("realm", "pam")
+        try:
+            result = await offered.with_password(user, realm, Secret(form.get("password", "")), browser)
+        except NotSignedIn as exc:
+            return _refusal(await first_step(problem=str(exc), user=user, realm=realm), exc)
+        if isinstance(result, Secret):
+            return signed_in(result)
+        response = await make_response(await _second_step(result))
+        response.set_cookie(
+            HALF_LOGIN_COOKIE,
+            result.secret.reveal(),
+            max_age=HALF_LOGIN_SECONDS,
+            path="/sign-in",
+            secure=secure(),
+            httponly=True,
+            samesite="Strict",
+        )
+        return response
+
+    async def with_code(offered: AccountSignIn, form: Form, browser: Browser) -> ResponseReturnValue:
+        half = offered.half_login(Secret(request.cookies.get(HALF_LOGIN_COOKIE, "")))
+        if half is None:
+            problem = "This sign-in has expired. Enter your password again."
+            return await first_step(problem=problem), 401, UNAUTHORIZED
+        try:
+            return signed_in(await offered.with_code(half, Secret(form["code"]), browser))
+        except NoNode:
+            problem = "The node that has checked your password no longer responds. Enter it again."
+            return await first_step(problem=problem, user=half.account), NoNode.status
+        except NotSignedIn as exc:
+            return _refusal(await _second_step(half, str(exc)), exc)
 
     @pages.post("/sign-out")
     async def sign_out() -> ResponseReturnValue:
@@ -72,18 +159,44 @@ def blueprint(authenticator: Authenticator, own_origin: str) -> Blueprint:
     return pages
 
 
-async def _page(*, token: str = "", refused: bool = False) -> str:
-    return await render_template("service/sign-in.html", token=token, refused=refused, theme=chosen_theme())
+def url_for_request() -> str:
+    """The sign-in page that returns to the page of this request."""
+    query = request.query_string.decode("latin-1")
+    return _url(quote(request.path) + (f"?{query}" if query else "") if request.method == "GET" else "/")
 
 
-async def _posted(name: str) -> str:
+def _url(next_page: str) -> str:
+    return "/sign-in" if next_page == "/" else f"/sign-in?{urlencode({'next': next_page}, safe='/')}"
+
+
+def _next_page() -> str:
+    wanted = request.args.get("next", "")
+    return wanted if OWN_PAGE.fullmatch(wanted) else "/"
+
+
+async def _page(**values: object) -> str:
+    here = _url(_next_page())
+    return await render_template("service/sign-in.html", here=here, theme=chosen_theme(), **values)
+
+
+async def _second_step(half: HalfLogin, problem: str = "") -> str:
+    only_digits = half.kinds == ["totp"]
+    return await _page(account=half.account, wanted=describe(half.kinds), digits=only_digits, problem=problem)
+
+
+def _refusal(page: str, error: NotSignedIn) -> ResponseReturnValue:
+    if isinstance(error, TooManyAttempts):
+        return page, error.status, {"Retry-After": str(error.seconds)}
+    return page, error.status, UNAUTHORIZED
+
+
+async def _posted() -> Form:
     # Not `request.form`, which is empty in Quart 0.23 after request_security.py has read the body.
     body = await request.get_data(cache=True, as_text=False, parse_form_data=False)
     try:
-        fields = parse_qs(body.decode("ascii"), max_num_fields=10)
+        return dict(parse_qsl(body.decode("ascii"), keep_blank_values=True, max_num_fields=10))
     except ValueError:
-        return ""
-    return fields.get(name, [""])[0]
+        return {}
 
 
 def browser_name(user_agent: str) -> str:

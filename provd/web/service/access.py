@@ -19,6 +19,7 @@ from provd.web.http.endpoints import Created, endpoint
 from provd.web.http.tls import fingerprint_to_compare
 from provd.web.json_views import Time, rfc3339
 from provd.web.rendering import Pages
+from provd.web.service.accounts import account_views
 from provd.web.service.command_logins import Logins, login_view, parse_token_name
 
 
@@ -51,6 +52,8 @@ class SessionView(TypedDict):
     id: int
     name: str
     role: Role
+    account: str | None
+    """The Proxmox VE account that has signed in; null: a sign-in link."""
     address: str
     browser: str
     signed_in_at: Time
@@ -153,7 +156,10 @@ def blueprint(config: Config, fleet: Fleet, pages: Pages, logins: Logins) -> Blu
         page = pages.open("service/access.html")
         own = g.visitor.session.id if g.visitor.session is not None else None
         waiting = [login_view(login) for login in logins.waiting()]
-        return page.draw(sessions=sessions(), tokens=tokens(), logins=waiting, own_session=own)
+        accounts = fleet.store.read(account_views)
+        return page.draw(
+            accounts=accounts, sessions=sessions(), tokens=tokens(), logins=waiting, own_session=own
+        )
 
     return access
 
@@ -163,6 +169,7 @@ def session_view(session: Session) -> SessionView:
         "id": session.id,
         "name": session.name,
         "role": session.user.role,
+        "account": session.user.account,
         "address": session.address,
         "browser": session.browser,
         "signed_in_at": rfc3339(session.created_at),

@@ -11,6 +11,7 @@ from quart import Blueprint, Response
 from provd.config.provisioning import Config, NewMachines
 from provd.domain.checks import Check, Result, check_view, ok, warning
 from provd.installer.answer_server import answer_server
+from provd.web.http import attempts
 from provd.web.http.anonymous_limit import OWN_BURST, OWN_SECONDS, SHARED_BURST, SHARED_SECONDS
 from provd.web.rendering import Pages
 
@@ -39,6 +40,13 @@ def split(config: Config) -> tuple[list[Check], list[Check]]:
 
 def security_checks(config: Config) -> Iterator[Check]:
     yield sign_in(config)
+    yield ok(
+        "Passwords",
+        "provd does not keep the password of a sign-in. It accepts it only over HTTPS or from its own "
+        "machine, and sends it only to a node with a pinned certificate. "
+        f"Each address has {attempts.OWN_ATTEMPTS} attempts, then one every {attempts.OWN_SECONDS} s. All "
+        f"addresses together have {attempts.ALL_ATTEMPTS}, then one every {attempts.ALL_SECONDS} s.",
+    )
     yield dashboard(config)
     yield answer_files(config)
     yield new_machines(config)
