@@ -22,7 +22,7 @@ from provd.domain.errors import ClusterFailed, NotFound
 from provd.domain.text.secrets import Secret
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
-from provd.store.cluster import created_cluster, members
+from provd.store.cluster import accounts, created_cluster, members
 from provd.store.cluster.created_cluster import CreatedCluster
 from provd.store.database import Store, now, open_store
 from provd.store.host_changes import Fleet
@@ -302,6 +302,7 @@ async def test_a_created_cluster_needs_no_configuration(tmp_path: Path) -> None:
             del state.nodes["pve1"]
         name = await lab.served_by()
         assert lab.connection.section.join_fingerprint == lab.cluster.fingerprint(name)
+        assert lab.store.read(lambda db: accounts.belong_to(db, lab.cluster.fingerprint(name)))
         assert lab.told() == []
 
 

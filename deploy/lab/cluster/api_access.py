@@ -65,9 +65,10 @@ def _account(request: Request, user: str) -> tuple[str, Account]:
 
 
 def _is_second_factor(request: Request, kinds: Sequence[str], answer: str) -> bool:
+    """A used TOTP code or recovery key has to be saved, which needs quorum."""
     codes = {"totp": request.state.totp_code, "recovery": RECOVERY_KEY, "yubico": YUBICO_OTP}
     kind, _, code = answer.partition(":")
-    return kind in kinds and codes.get(kind) == code
+    return kind in kinds and codes.get(kind) == code and (request.state.quorate or kind == "yubico")
 
 
 def _session(request: Request, user: str) -> dict[str, Any]:

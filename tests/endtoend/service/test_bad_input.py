@@ -356,7 +356,7 @@ def assert_clear(bad: Bad, response: httpx.Response) -> None:
     elif bad.form == "machine":
         assert "provd has nothing for this machine now" in response.text, where
     elif bad.form == "redirect":
-        assert response.headers["location"] == "/sign-in", where
+        assert response.headers["location"].partition("?")[0] == "/sign-in", where
     else:
         assert kind.startswith("text/html" if bad.form == "page" else "text/plain"), where
         assert all(words in response.text for words in bad.words), where

@@ -50,6 +50,12 @@ async def test_explains_that_webauthn_cannot_work(lab):
     assert browser.cookies == {}
 
 
+async def test_without_quorum_the_password_works_and_the_code_does_not(lab):
+    with lab.cluster.edit() as state:
+        state.faults.peer_no_quorum = True
+    assert "only with quorum" in await alert(await (await halfway(lab)).enter("123456"))
+
+
 async def test_a_half_login_expires(lab, monkeypatch):
     monkeypatch.setattr(account_sign_in, "HALF_LOGIN_SECONDS", 0)
     assert "has expired" in await alert(await (await halfway(lab)).enter("123456"))

@@ -232,7 +232,8 @@ async def test_api_needs_a_credential(store: Store, method: str, path: str) -> N
 async def test_pages_redirect_to_the_sign_in_page(store: Store, path: str) -> None:
     """Without a session."""
     response = await ask(make_app(store), "GET", path)
-    assert (response.status_code, response.headers["Location"]) == (302, "/sign-in")
+    back = "" if path == "/" else f"?next={path}"
+    assert (response.status_code, response.headers["Location"]) == (302, f"/sign-in{back}")
 
 
 @pytest.mark.parametrize("bad", [{"Authorization": "Bearer provd_x"}, {"Cookie": "provd_session=x"}])
