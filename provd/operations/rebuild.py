@@ -52,7 +52,7 @@ class RebuildRequest:
     """Allow provd to shut down guests that cannot migrate live, to move them and to start them again.
     Containers always restart. provd never forces a guest to stop."""
     keep_entry: bool = False
-    """Keep the member's entry in the cluster; the host joins again under it."""
+    """Keep the node's entry in the cluster; the host joins again under it."""
     disks: tuple[Annotated[str, parse_disk], ...] = ()
     """Install on these disks instead of the configured ones. To erase exactly what a dry run has shown, send
     its `serials`."""
@@ -62,7 +62,7 @@ class RebuildRequest:
     """In this rebuild, the first machine that answers with the host's MAC address joins the cluster without a
     confirmation. A machine with another serial number than the known one is still refused."""
     restore: Restore | None = None
-    """What a member gets back. Default: `essentials`, or the choice of a rebuild that is not complete."""
+    """What a node gets back. Default: `essentials`, or the choice of a rebuild that is not complete."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that a dry run lists in `untested`."""
 

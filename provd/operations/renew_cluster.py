@@ -70,13 +70,13 @@ class MemberStarter(Protocol):
 @frozen(kw_only=True)
 class RenewalRequest:
     hosts: tuple[HostId, ...] | None = None
-    """Rebuilt in this order. Default: all members that provd can rebuild."""
+    """Rebuilt in this order. Default: all nodes that provd can rebuild."""
     restart_guests: bool = False
     """Allow provd to shut down guests that cannot migrate live, to move them and to start them again."""
     window: Annotated[Window, Window.parse] | None = None
     """Start rebuilds only between these times."""
     restore: Restore = Restore.ESSENTIALS
-    """What each member gets back."""
+    """What each node gets back."""
     accept_untested: tuple[Untested, ...] = ()
     """Your consent to the parts that a dry run lists in `untested`."""
 

@@ -38,9 +38,9 @@ class UpdateRequest(RestartRequest):
 @frozen(kw_only=True)
 class ClusterRestartRequest(RestartRequest):
     hosts: tuple[HostId, ...] | None = None
-    """Restarted in this order. Default: all members that are registered."""
+    """Restarted in this order. Default: all nodes that are registered."""
     window: Annotated[Window, Window.parse] | None = None
-    """Start with a member only between these times."""
+    """Start with a node only between these times."""
 
     @property
     def restart_hosts(self) -> bool:
@@ -59,7 +59,7 @@ class ClusterRestartRequest(RestartRequest):
 @frozen(kw_only=True)
 class ClusterUpdateRequest(UpdateRequest):
     hosts: tuple[HostId, ...] | None = None
-    """Updated in this order. Default: all members that are registered."""
+    """Updated in this order. Default: all nodes that are registered."""
     window: Annotated[Window, Window.parse] | None = None
     """Start updates only between these times."""
 

@@ -34,7 +34,7 @@ class WipeRequest:
     disks: tuple[str, ...] | None = None
     """Serial numbers of the disks to erase. Default: all that are known. provd asks about others."""
     force: bool = False
-    """Start although provd cannot check whether the host is a cluster member."""
+    """Start although provd cannot check whether the host is a node."""
     cluster_password: Secret | None = None
 
 

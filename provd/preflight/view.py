@@ -55,7 +55,7 @@ class GivenUpView(TypedDict):
     name: str
     node: str
     text: str
-    """For people. It names the node of a guest that is on another member."""
+    """For people. It names the node of a guest that is on another node."""
 
 
 class PreflightView(TypedDict):
@@ -76,7 +76,7 @@ class PreflightView(TypedDict):
     member: bool
     """The cluster lists the host."""
     guests: Sequence[str]
-    """On that member, as far as they are known."""
+    """On that node, as far as they are known."""
     given_up: Sequence[GivenUpView]
     """The guests that are given up if you override the blocked checks. The others move, or lose nothing."""
     restarting: Sequence[str]

@@ -246,7 +246,7 @@ class RememberedView(TypedDict):
 class SnapshotView(TypedDict):
     asked_at: Annotated[str, datetime] | None
     asked: str | None
-    """The member that answered."""
+    """The node that answered."""
     failure: str
     healthy: bool | None
     name: str | None

@@ -102,7 +102,7 @@ class GuestRemains:
     """`qemu` or `lxc`."""
     name: str = ""
     node: str
-    """The member that has its configuration."""
+    """The node that has its configuration."""
     is_node_online: bool = False
     has_moved: bool = False
     """`node` is not the member that has died."""

@@ -31,7 +31,7 @@ class GuestOrder:
 class GuestOrders:
     guests: tuple[GuestOrder, ...]
     old_system_is_off: bool = False
-    """Your word that the offline member is off and stays off. Needed unless a power driver reports it."""
+    """Your word that the offline node is off and stays off. Needed unless a power driver reports it."""
 
 
 @frozen(kw_only=True)

@@ -119,7 +119,7 @@ def title_of(kind: Kind) -> str:
 @frozen(kw_only=True)
 class Renewal:
     kind: Kind = Kind.REBUILD
-    """The operation that each member gets."""
+    """The operation that each node gets."""
     started_by: str
     started_at: datetime
     ended_at: datetime | None = None

@@ -46,7 +46,7 @@ REVOKE_SECONDS = 45.0
 @frozen(kw_only=True)
 class ConnectRequest:
     address: str
-    """The IP address or name of any member."""
+    """The IP address or name of any node."""
     fingerprint: Annotated[str, fields.fingerprint]
     """SHA-256 of its certificate. No other machine gets the password."""
     password: Secret

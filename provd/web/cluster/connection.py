@@ -21,7 +21,7 @@ from provd.web.http.endpoints import Created, endpoint
 @frozen(kw_only=True)
 class AddressRequest:
     address: str
-    """The IP address or name of any member."""
+    """The IP address or name of any node."""
 
 
 @frozen(kw_only=True)
@@ -49,7 +49,7 @@ class ImportView(TypedDict):
     cluster: str
     members: Sequence[ImportedView]
     problem: str
-    """Why provd could not list the members. It tries again by itself."""
+    """Why provd could not list the nodes. It tries again by itself."""
     other_copies: Sequence[str]
     """The nodes with copies of a former provd. `POST /api/recovery/restore` recovers it."""
     other_access: Sequence[str]

@@ -24,12 +24,12 @@ class RenewedHostView(TypedDict):
     hostname: str
     state: Outcome | Literal["waiting", "running"]
     operation_id: OperationId | None
-    """Its last rebuild in this renewal."""
+    """Its last operation in this rollout."""
 
 
 class RenewalView(TypedDict):
     kind: Kind
-    """The operation that each member gets."""
+    """The operation that each node gets."""
     started_by: str
     started_at: Time
     ended_at: Time | None
@@ -38,7 +38,7 @@ class RenewalView(TypedDict):
     window: str | None
     """Rebuilds start only between these local times of provd."""
     closes_at: Time | None
-    """Only in a scheduled update: it starts no member after this time, and a problem ends it."""
+    """Only in a scheduled update: it starts no node after this time, and a problem ends it."""
     restart_guests: bool
     restart_hosts: bool
     """false: an update only installs."""
@@ -48,13 +48,13 @@ class RenewalView(TypedDict):
     paused: str | None
     """Why it waits until an operator resumes it."""
     waiting: str | None
-    """Why the next member does not start yet. That can end by itself."""
+    """Why the next node does not start yet. That can end by itself."""
     hosts: Sequence[RenewedHostView]
 
 
 class RenewalStatus(TypedDict):
     renewal: RenewalView | None
-    """null: the cluster was never renewed."""
+    """null: there has been no rollout."""
 
 
 def blueprint(parts: Parts) -> Blueprint:

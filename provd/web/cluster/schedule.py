@@ -47,7 +47,7 @@ class ScheduleStatus(TypedDict):
     schedule: SavedScheduleView | None
     """null: it is off."""
     summary: str
-    """For people, like `Every Sunday, 02:00-05:00: no member restarts.`"""
+    """For people, like `Every Sunday, 02:00-05:00: no node restarts.`"""
     timezone: str
     """provd's local time now, like `CET`."""
     next_run: NextRunView | None

@@ -5,7 +5,7 @@ from typing import Annotated, TypedDict
 
 from quart import Blueprint, Response, g
 
-from provd.domain.checks import Result, most_urgent_first
+from provd.domain.checks import CheckView, Result, checks_view
 from provd.domain.cluster.updates import Outlook, Updates
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation
@@ -19,7 +19,6 @@ from provd.operations.start_update import (
     UpdateRequest,
 )
 from provd.preflight.preflight import PreflightReport
-from provd.preflight.view import PreflightCheckView, preflight_check_view
 from provd.store.cluster import maintenance
 from provd.web.cluster.renewal import RenewalStatus, renewal_view
 from provd.web.daemon_parts import Parts
@@ -66,9 +65,9 @@ class OutlookView(TypedDict):
     """For people: what is installed, whether it restarts, and which guests are interrupted."""
     restarts: bool
     moved_with_restart: Sequence[int]
-    """These guests restart on their way to another member, and again on their way back."""
+    """These guests restart on their way to another node, and again on their way back."""
     shut_down: Sequence[int]
-    """These guests are off while the member restarts."""
+    """These guests are off while the node restarts."""
 
 
 class MemberCheckView(TypedDict):
@@ -77,7 +76,7 @@ class MemberCheckView(TypedDict):
     verdict: Result
     """`blocked`, `warning` or `ok`."""
     message: str
-    checks: Sequence[PreflightCheckView]
+    checks: Sequence[CheckView]
     pending: PendingView
     outlook: OutlookView | None
     """null: it is blocked, or the check is for a maintenance."""
@@ -207,7 +206,7 @@ def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheck
         "hostname": report.hostname,
         "verdict": report.verdict,
         "message": report.message,
-        "checks": [preflight_check_view(check) for check in most_urgent_first(report.checks)],
+        "checks": checks_view(report.checks),
         "pending": pending,
         "outlook": _outlook_view(report.outlook, installs) if has_outlook else None,
     }

@@ -255,7 +255,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.post("/hosts/<id:host_id>/repair")
     @endpoint
     async def repair_host(host_id: HostId) -> Accepted[OperationView]:
-        """Resolve the leftovers of a running node: repeat failed steps, and bring its guests back."""
+        """Resolve the unfinished steps of a running node: repeat failed steps, and bring its guests back."""
         return _started(await parts.operations.start(host_id, Kind.REPAIR, g.actor))
 
     @api.post("/hosts/<id:host_id>/rebuild")

@@ -21,7 +21,7 @@ class GuestTaskView(TypedDict):
     vmid: int
     name: str
     node: str
-    """The member that has its configuration."""
+    """The node that has its configuration."""
     template: bool
     fate: Fate
     message: str
@@ -31,7 +31,7 @@ class GuestTaskView(TypedDict):
     """What `restore` would restore."""
     backup_lacks: Sequence[str]
     replica: str | None
-    """The member on which `replica` would start it."""
+    """The node on which `replica` would start it."""
     replica_lacks: Sequence[str]
     came_without: Sequence[str]
     """These volumes are empty or detached, because the copy from which it came back lacked them."""
@@ -42,7 +42,7 @@ class GuestTaskView(TypedDict):
 class GuestTaskList(TypedDict):
     guests: Sequence[GuestTaskView]
     offline: bool
-    """The host is an offline member, so a check adds its guests."""
+    """The host is an offline node, so a check adds its guests."""
     busy: str | None
     """Why no action is possible now."""
 

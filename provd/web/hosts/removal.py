@@ -36,18 +36,18 @@ class RemovalView(TypedDict):
     member: bool
     """The cluster lists it."""
     moved_guests: Sequence[str]
-    """They move to other members first."""
+    """They move to other nodes first."""
     lost_guests: Sequence[str]
-    """They stay on a member that is offline."""
+    """They stay on a node that is offline."""
     remaining: Sequence[str]
-    """The other members."""
+    """The other nodes."""
     spare_votes: int | None
     """How many votes these can lose afterwards."""
     steps: Sequence[str]
     forgets: Sequence[str]
     """What provd deletes or no longer looks after, as sentences."""
     ends_replacement: bool
-    """It does not run in the cluster, and provd deletes the snapshots that its replacement needs."""
+    """It does not run in the cluster, and provd deletes the saved settings that its replacement needs."""
 
 
 def blueprint(parts: Parts) -> Blueprint:

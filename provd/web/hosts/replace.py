@@ -60,7 +60,7 @@ class GuestFateView(TypedDict):
     restorable: bool
     """`restore_guests` can name it. On the last node, provd looks for its backup afterwards."""
     replica: str | None
-    """The member on which provd can start it from a replica."""
+    """The node on which provd can start it from a replica."""
     volumes: Sequence[VolumeFateView]
 
 
@@ -183,7 +183,7 @@ def blueprint(parts: Parts) -> Blueprint:
             bool, "Only check, and show the proposed network cards and the fate of each guest."
         ] = False,
     ) -> Accepted[OperationView] | ReplacementView | Response:
-        """Replace a dead cluster node with a new disk or another machine, from its snapshot.
+        """Replace a dead cluster node with a new disk or another machine, from its saved settings.
 
         A replacement that is blocked gets status 409 with the blocking `checks`.
         """

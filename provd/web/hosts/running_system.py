@@ -50,7 +50,7 @@ class SystemView(TypedDict):
     url: str | None
     """Of its Proxmox web interface."""
     release: str | None
-    """What a member reports. For other hosts, what provd has installed."""
+    """What a node reports. For other hosts, what provd has installed."""
     online: bool | None
     """null: the cluster does not list it."""
     guests: Sequence[GuestView] | None

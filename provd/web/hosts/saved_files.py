@@ -40,7 +40,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @routes.get("/api/hosts/<id:host_id>/files/sources")
     @endpoint
     async def list_file_sources(host_id: HostId) -> FileSourceList:
-        """List the archives and snapshots that have files of a host."""
+        """List the saved settings and archives that have files of a host."""
         return sources_view(files, parts.fleet.host(host_id))
 
     @routes.get("/api/hosts/<id:host_id>/files")

@@ -55,7 +55,7 @@ def blueprint(parts: Parts) -> Blueprint:
     @api.delete("/hosts/<id:host_id>/leftovers/<step>")
     @endpoint
     async def dismiss_leftover(host_id: HostId, step: str) -> None:
-        """Forget a leftover that you have resolved or accept. This changes nothing in the cluster."""
+        """Forget an unfinished step that you have resolved or accept. This changes nothing in the cluster."""
         await parts.fleet.change(partial(dismiss, host_id=host_id, step=step, by=g.actor))
 
     return api
