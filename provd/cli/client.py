@@ -5,11 +5,12 @@ import json
 import os
 import socket
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from difflib import get_close_matches
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
+from urllib.parse import urlencode
 
 import click
 
@@ -20,8 +21,7 @@ from provd.system.local_socket import SERVICE, socket_path
 from provd.system.small_files import LARGEST_CERTIFICATES, read_file
 
 if TYPE_CHECKING:
-    from provd.system.command_http import Client as HttpClient
-    from provd.system.command_http import Response
+    from provd.system.command_http import Response, Server
 
 Json = dict[str, Any]
 
@@ -110,13 +110,13 @@ class Client:
         return problem != 0
 
     @cached_property
-    def _http(self) -> "HttpClient":
-        from provd.system.command_http import open_client
+    def _http(self) -> "Server":
+        from provd.system.command_http import Server
 
         if self.login is not None:
             token = self.login["token"]
             headers = {"Authorization": f"Bearer {token}"} if token else {}
-            return open_client(self.login["url"], certificate=self.login["certificate"], headers=headers)
+            return Server(self.login["url"], headers, self.login["certificate"])
         if self.is_offline:
             if self.socket == SERVICE and (reason := service_failure()):
                 raise Unreachable(
@@ -128,7 +128,7 @@ class Client:
             )
         sudo_user = os.environ.get("SUDO_USER")
         headers = {"Sudo-User": sudo_user} if sudo_user else {}
-        return open_client("http://localhost", socket=self.socket, headers=headers)
+        return Server(self.socket, headers)
 
     # --- requests ---
 
@@ -140,42 +140,36 @@ class Client:
 
     def request(self, method: str, path: str, body: object = None, /, **query: object) -> Any:
         """The JSON of the response, or None. Raises `Failed`, `Blocked` or `Unreachable`."""
-        with self.connected():
-            response = self._http.request(method, path, json=body, params=_query(query))
-            if response.is_error:
-                raise problem_of(response)
-            return response.json() if response.content else None
+        sent = None if body is None else json.dumps(body, ensure_ascii=False).encode()
+        headers = {} if body is None else {"Content-Type": "application/json"}
+        with self._send(method, _target(path, query), body=sent, headers=headers) as response:
+            content = response.read()
+        return json.loads(content) if content else None
 
     def append(self, path: str, offset: int, data: bytes) -> Json:
         """Send a chunk of an upload."""
         headers = {"Content-Type": "application/offset+octet-stream", "Upload-Offset": str(offset)}
-        with self.connected():
-            response = self._http.patch(path, content=data, headers=headers)
-        if response.is_error:
-            raise problem_of(response)
-        upload: Json = response.json()
+        with self._send("PATCH", path, body=data, headers=headers) as response:
+            upload: Json = json.loads(response.read())
         return upload
 
-    @contextmanager
-    def stream(self, path: str, seconds: float = STREAM_SECONDS, /, **query: object) -> "Iterator[Response]":
+    def stream(
+        self, path: str, seconds: float = STREAM_SECONDS, /, **query: object
+    ) -> "AbstractContextManager[Response]":
         """`seconds`: how long provd may be silent."""
-        with (
-            self.connected(),
-            self._http.stream("GET", path, params=_query(query), timeout=seconds) as response,
-        ):
-            if response.is_error:
-                response.read()
-                raise problem_of(response)
-            yield response
+        return self._send("GET", _target(path, query), seconds=seconds)
 
     @contextmanager
-    def connected(self) -> Iterator[None]:
+    def _send(self, method: str, target: str, **details: Any) -> "Iterator[Response]":
         from provd.system.command_http import TransportError
 
         try:
-            yield
+            with self._http.request(method, target, **details) as response:
+                if response.status >= 400:
+                    raise problem_of(response.status, response.content_type, response.read())
+                yield response
         except TransportError as exc:
-            raise Unreachable(f"provd at {self.place} does not respond: {exc or type(exc).__name__}") from exc
+            raise Unreachable(f"provd at {self.place} does not respond: {exc}") from exc
 
     # --- hosts ---
 
@@ -217,28 +211,26 @@ def service_failure() -> str:
     return (is_mistake and found.get("StatusText")) or "`systemctl status provd` shows why"
 
 
-def problem_of(response: "Response") -> click.ClickException:
+def problem_of(status: int, content_type: str, body: bytes) -> click.ClickException:
     """The error for a problem document (RFC 9457)."""
     try:
-        document = response.json()
+        document = json.loads(body)
     except ValueError:
-        if response.status_code in (502, 503, 504):
-            return Unreachable(
-                f"provd does not respond: the proxy in front of it answered {response.status_code}"
-            )
-        is_text = response.headers.get("Content-Type", "").startswith("text/plain")
-        document = {"detail": one_line(response.text.rpartition("\n\n")[2], 300) if is_text else ""}
-    detail = document.get("detail") or document.get("title") or f"provd answered {response.status_code}"
+        if status in (502, 503, 504):
+            return Unreachable(f"provd does not respond: the proxy in front of it answered {status}")
+        text = body.decode(errors="replace") if content_type.startswith("text/plain") else ""
+        document = {"detail": one_line(text.rpartition("\n\n")[2], 300)}
+    detail = document.get("detail") or document.get("title") or f"provd answered {status}"
     detail = capitalized(detail)
     if "checks" in document:
         return Blocked(detail, document["checks"])
-    if response.status_code == 401:
+    if status == 401:
         return NotAccepted("The login is invalid or has expired. Run `provd login URL`, or set PROVD_TOKEN")
-    if response.status_code in INVALID:
-        return WrongUse(detail, document.get("errors", ()))
+    if status in INVALID:
+        return WrongUse(detail, document.get("errors", ()), document.get("field"))
     return Unanswered(detail, document["field"]) if "field" in document else Failed(detail)
 
 
-def _query(query: dict[str, object]) -> dict[str, str] | None:
-    """None keeps the query of the path."""
-    return {key: str(value) for key, value in query.items() if value is not None} or None
+def _target(path: str, query: dict[str, object]) -> str:
+    given = urlencode({key: value for key, value in query.items() if value is not None})
+    return f"{path}{'&' if '?' in path else '?'}{given}" if given else path

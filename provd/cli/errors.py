@@ -29,8 +29,11 @@ class WrongUse(click.ClickException):
 
     exit_code = 2
 
-    def __init__(self, message: str, errors: Sequence[Mapping[str, Any]] = ()) -> None:
+    def __init__(
+        self, message: str, errors: Sequence[Mapping[str, Any]] = (), field: str | None = None
+    ) -> None:
         super().__init__(message)
+        self.field = field
         self.errors = errors
         """The `path` of each wrong field in the request, and `detail`."""
 

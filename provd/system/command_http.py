@@ -1,34 +1,120 @@
-"""The HTTP client of the commands, which are not async: over provd's Unix socket, or to another machine."""
+"""The HTTP client of the commands, which are not async: over provd's Unix socket, or to another machine.
 
+It uses the standard library, because importing httpx takes longer than most commands.
+"""
+
+import socket
 import ssl
-from collections.abc import Mapping
+from collections.abc import Iterator, Mapping
+from contextlib import ExitStack, closing, contextmanager, suppress
+from http.client import HTTPConnection, HTTPException, HTTPResponse, HTTPSConnection
 from pathlib import Path
+from urllib.parse import quote, urlsplit
 
-from httpx import Client, HTTPTransport, Response, Timeout, TransportError
-
-__all__ = ["Client", "Response", "TransportError", "certificate_context", "open_client"]
-
-TIMEOUT = Timeout(10.0, read=900.0)
+CONNECT_SECONDS = 10.0
+READ_SECONDS = 900.0
 """A cancellation returns when everything is undone."""
+PIECE = 1 << 16
 
 
-def open_client(
-    base_url: str, *, socket: Path | None = None, certificate: str = "", headers: Mapping[str, str]
-) -> Client:
-    """`certificate` in PEM is the only one to accept. Without it, the system's authorities are used."""
-    if certificate:
-        verify = certificate_context(certificate)
-    elif socket:  # without TLS, and reading the authorities takes longer than most commands
-        verify = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    else:  # httpx would use its own list of authorities
-        verify = ssl.create_default_context()
-    transport = HTTPTransport(uds=str(socket) if socket else None, verify=verify, trust_env=False)
-    return Client(
-        transport=transport, base_url=base_url, headers=dict(headers), timeout=TIMEOUT, trust_env=False
-    )
+class TransportError(Exception):
+    """There is no response, or only a part of it."""
 
 
-def certificate_context(certificate: str) -> ssl.SSLContext:
+@contextmanager
+def _transport() -> Iterator[None]:
+    try:
+        yield
+    except (OSError, HTTPException, ValueError) as exc:
+        raise TransportError(str(exc) or type(exc).__name__) from exc
+
+
+class Response:
+    """Reading its body raises `TransportError`."""
+
+    def __init__(self, response: HTTPResponse) -> None:
+        self._response = response
+        self.status = response.status
+        self.content_type = response.getheader("Content-Type", "")
+
+    def iter_bytes(self) -> Iterator[bytes]:
+        """Each piece as soon as it arrives."""
+        with _transport():
+            while piece := self._response.read1(PIECE):
+                yield piece
+            # Only this call raises if the body is shorter than announced.
+            self._response.read()
+
+    def iter_lines(self) -> Iterator[str]:
+        rest = b""
+        for piece in self.iter_bytes():
+            *lines, rest = (rest + piece).split(b"\n")
+            yield from (line.decode(errors="replace").removesuffix("\r") for line in lines)
+
+    def read(self) -> bytes:
+        return b"".join(self.iter_bytes())
+
+
+class _UnixConnection(HTTPConnection):
+    def __init__(self, path: Path) -> None:
+        super().__init__("localhost")
+        self._path = path
+
+    def connect(self) -> None:
+        self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
+        self.sock.settimeout(CONNECT_SECONDS)
+        self.sock.connect(str(self._path))
+
+
+class Server:
+    """Each request has its own connection."""
+
+    def __init__(self, place: str | Path, headers: Mapping[str, str], certificate: str = "") -> None:
+        """`place` is a URL or a socket. `certificate` in PEM replaces the system's authorities."""
+        self._place = place
+        self._headers = {"Accept": "*/*", "User-Agent": "provd", **headers}
+        self._certificate = certificate
+        self._tls: ssl.SSLContext | None = None
+
+    @contextmanager
+    def request(
+        self,
+        method: str,
+        target: str,
+        body: bytes | None = None,
+        headers: Mapping[str, str] | None = None,
+        seconds: float = READ_SECONDS,
+    ) -> Iterator[Response]:
+        """`seconds`: how long the server may be silent. Raises `TransportError`."""
+        with ExitStack() as stack:
+            with _transport():
+                connection, prefix = self._connection()
+                stack.enter_context(closing(connection)).connect()
+                path = quote(prefix + target, safe="%/?=&:@+,")
+                # A server that refuses a large body closes early. Its response says why.
+                with suppress(ConnectionError, ssl.SSLEOFError):
+                    connection.request(method, path, body, {**self._headers, **(headers or {})})
+                connection.sock.settimeout(seconds)
+                response = stack.enter_context(connection.getresponse())
+            yield Response(response)
+
+    def _connection(self) -> tuple[HTTPConnection, str]:
+        """With the path below which a proxy serves provd."""
+        if isinstance(self._place, Path):
+            return _UnixConnection(self._place), ""
+        url = urlsplit(self._place)
+        if url.scheme not in ("http", "https") or not url.hostname:
+            raise ValueError("that is not an address like https://provd.lan:8080")
+        prefix = url.path.rstrip("/")
+        if url.scheme == "http":
+            return HTTPConnection(url.hostname, url.port or 80, CONNECT_SECONDS), prefix
+        tls = self._tls = self._tls or _tls_context(self._certificate)
+        return HTTPSConnection(url.hostname, url.port or 443, timeout=CONNECT_SECONDS, context=tls), prefix
+
+
+def _tls_context(certificate: str) -> ssl.SSLContext:
+    if not certificate:
+        return ssl.create_default_context()
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     # Trust exactly this certificate, whoever signed it.

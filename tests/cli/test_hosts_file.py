@@ -6,7 +6,7 @@ from io import BytesIO
 from itertools import count
 
 import click
-import httpx
+import json
 import pytest
 import trio
 
@@ -51,7 +51,7 @@ def apply(parts, tmp_path):
             response = trio.from_thread.run(partial(api.post, path, json=body, query_string=query))
             found = trio.from_thread.run(response.get_json)
             if response.status_code != 200:
-                raise problem_of(httpx.Response(response.status_code, json=found))
+                raise problem_of(response.status_code, response.content_type, json.dumps(found).encode())
             return found
 
     async def apply(text):

@@ -38,10 +38,9 @@ async def command(parts, host, nursery, tmp_path, monkeypatch):
     (tmp_path / "here").mkdir()
     monkeypatch.chdir(tmp_path / "here")
     client = Client.at(f"http://127.0.0.1:{port}", "", "")
-    with client._http:
-        yield lambda *words: trio.to_thread.run_sync(
-            partial(CliRunner().invoke, files, ["pve1", *words], obj=client, catch_exceptions=False)
-        )
+    return lambda *words: trio.to_thread.run_sync(
+        partial(CliRunner().invoke, files, ["pve1", *words], obj=client, catch_exceptions=False)
+    )
 
 
 async def ask(parts, route="", **query):
