@@ -4,7 +4,7 @@
 #   deploy/install.sh               start provd and print a sign-in link; or update it, and restart it if it runs
 #   deploy/install.sh --rollback    return to the version before the last update
 #   deploy/install.sh --remove      remove provd, but not its configuration, database and images
-#   deploy/install.sh --purge       remove provd and all its data
+#   deploy/install.sh --purge       remove provd and all its data. On a terminal, it asks first
 #
 #   --root DIR    install into DIR, for packaging and tests: creates no user, and calls neither apt nor systemctl
 #   --no-deps     install neither Python libraries nor Debian packages, for tests without a network
@@ -35,6 +35,11 @@ say() { echo "install.sh: $*"; }
 has_venv() { "$python" -I -c 'import venv, ensurepip' 2>/dev/null; }
 
 [ -n "$root" ] || [ "$(id -u)" -eq 0 ] || die "run it as root, or with --root DIR"
+if [ $action = purge ] && [ -t 0 ]; then
+    printf "This deletes provd's configuration, database and images. Continue? [y/N] " >&2
+    read -r answer || answer=
+    case $answer in [yY] | [yY][eE][sS]) ;; *) die "nothing was removed" ;; esac
+fi
 
 # --- Python -----------------------------------------------------------------------------------------
 

@@ -14,7 +14,7 @@ import trio
 
 from deploy.lab import dead_member, homelab
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.machines import ALL_MEMBERS, BARE, UNKNOWN
+from deploy.lab.machines import ALL_MEMBERS, NEW, UNKNOWN
 from deploy.lab.new_installation import as_new_installation
 from deploy.lab.operator import wait_for_rebuilds
 
@@ -28,7 +28,9 @@ def main() -> int:
     prepare = commands.add_parser("prepare", help="create a lab and a configuration for provd")
     prepare.add_argument("directory", type=Path)
     prepare.add_argument("--port", type=int, required=True, help="port of provd on 127.0.0.1")
-    prepare.add_argument("--bare", action="store_true", help="no cluster, and machines without a system")
+    prepare.add_argument(
+        "--bare", action="store_true", help="no cluster, and unknown machines without a system"
+    )
     prepare.add_argument("--connect", action="store_true", help="provd knows neither cluster nor machines")
     run = commands.add_parser("run", help="run a lab until interrupted")
     run.add_argument("directory", type=Path)
@@ -41,7 +43,7 @@ def main() -> int:
     arguments = parser.parse_args()
     try:
         if arguments.command == "prepare":
-            specs = BARE if arguments.bare else UNKNOWN if arguments.connect else ALL_MEMBERS
+            specs = NEW if arguments.bare else UNKNOWN if arguments.connect else ALL_MEMBERS
             made = homelab.prepare(
                 arguments.directory,
                 port=arguments.port,
@@ -54,7 +56,7 @@ def main() -> int:
                 state.profile = "pve92"  # the release of the lab's installer
             if not arguments.bare:
                 homelab.add_life(Cluster.open(made.cluster_dir))
-            if arguments.connect:
+            if arguments.connect or arguments.bare:
                 as_new_installation(made)
             if arguments.dead:
                 dead_member.add_guests(Cluster.open(made.cluster_dir))

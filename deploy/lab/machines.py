@@ -40,5 +40,8 @@ ALL_MEMBERS = (
 BARE = tuple(evolve(machine, register=True, hostname=None) for machine in MACHINES)
 """The same machines without a system, for a lab without a cluster."""
 
+NEW = tuple(evolve(machine, register=False) for machine in BARE)
+"""The same, and provd knows none of them."""
+
 UNKNOWN = tuple(evolve(one, register=False) for one in ALL_MEMBERS if one.hostname or not one.register)
 """A cluster and one new machine, none of which provd knows."""

@@ -92,26 +92,14 @@ def file_error(file: Path, size: int | None) -> str:
 
 
 def check_credentials(section: CredentialsSection, credentials_dir: Path | None) -> Iterator[Check]:
-    for read, name, without in (
-        (
-            partial(read_credential, section.cluster_password_file, "cluster-password"),
-            "cluster-password",
-            "enter the password at each rebuild",
-        ),
-        (
-            partial(read_token, section),
-            "cluster-token",
-            "provd checks the cluster with the root password only",
-        ),
-        (
-            partial(read_key, section),
-            "cluster-ssh-key",
-            "steps that need a shell on a node are up to you",
-        ),
+    """Only of the files that exist. A connected cluster needs none: its credentials are in the database."""
+    for read, name in (
+        (partial(read_credential, section.cluster_password_file, "cluster-password"), "cluster-password"),
+        (partial(read_token, section), "cluster-token"),
+        (partial(read_key, section), "cluster-ssh-key"),
         (
             partial(read_credential, section.infrastructure_token_file, "infrastructure-token"),
             "infrastructure-token",
-            "provd sends no token to the inventory",
         ),
     ):
         try:
@@ -124,4 +112,5 @@ def check_credentials(section: CredentialsSection, credentials_dir: Path | None)
                 f"{name}.",
             )
         else:
-            yield ok("credentials", f"The {name} is readable." if secret else f"No {name}: {without}.")
+            if secret:
+                yield ok("credentials", f"The {name} is readable.")

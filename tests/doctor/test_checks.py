@@ -337,7 +337,7 @@ def test_a_readable_password_file_is_a_problem(tmp_path: Path) -> None:
     file.chmod(0o600)
     section = CredentialsSection(root_password_hash=Secret("x"), cluster_password_file=file)
     good = list(storage.check_credentials(section, None))
-    assert results(good) == [Result.OK] * 4
+    assert results(good) == [Result.OK]
     file.chmod(0o644)
     bad = list(storage.check_credentials(section, None))
     assert str(file) in only(bad, Result.BLOCKED).message

@@ -17,7 +17,7 @@ POWER = "run/initctl"
 _SILENT = (
     *("update-initramfs", "grub-install"),
     *("modprobe", "rmmod", "sysctl", "hostnamectl", "timedatectl"),
-    *("pvenode", "findfs", "mount", "umount", "swapon", "df", "ifquery", "lvs", "lvextend"),
+    *("pvenode", "findfs", "mount", "umount", "swapon", "df", "ifquery", "lvextend"),
     *("dkms", "ldconfig", "newaliases", "update-ca-certificates", "locale-gen", "systemd-hwdb", "apt-cache"),
     *("apt-mark", "modinfo"),
     *("apt", "dpkg", "service", "pvesubscription", "debconf-set-selections"),
@@ -105,6 +105,12 @@ cd "$PROVD_ROOT/../disks" 2>/dev/null && for disk in $(grep -lsv zfs_member */ki
 done
 exit 0
 """
+# The volumes that the installer creates on a large disk, in bytes.
+_LVS = """\
+case "$*" in *lv_name,lv_size,lv_metadata_size*)
+    printf '  %s\\n' 'data 214748364800 2147483648' 'root 103079215104' 'swap 8589934592';;
+esac
+"""
 _LSBLK = """\
 [ "$1" != --output-all ] || exit 0
 [ "$1" != -nrs ] || exec echo dm-1 lvm
@@ -152,7 +158,7 @@ def install_programs(root: Path) -> None:
     bodies["findmnt"] = _FINDMNT
     bodies["efibootmgr"] = _EFIBOOTMGR
     bodies["udevadm"] = _UDEVADM
-    bodies |= {"zpool": _ZPOOL, "zfs": _ZFS, "vgs": _VGS, "pvs": _VGS, "lsblk": _LSBLK}
+    bodies |= {"zpool": _ZPOOL, "zfs": _ZFS, "vgs": _VGS, "pvs": _VGS, "lvs": _LVS, "lsblk": _LSBLK}
     bodies["hostname"] = 'if [ $# -eq 0 ]; then cat "$PROVD_ROOT/etc/hostname"; fi\n'
     bodies["uname"] = '[ "$*" != -m ] || exec echo x86_64\nexec /bin/uname "$@"\n'
     bodies["lspci"] = 'echo "00:00.0 Host bridge: simulated"\n'

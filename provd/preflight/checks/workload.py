@@ -13,7 +13,8 @@ def own_guest(facts: Facts) -> Check | None:
     moving = guests(facts.absence, facts)
     if facts.drains and moving is not None and not moving.blocks:
         return warning("provd", f"{facts.own_guest}. It migrates to another node first.")
-    return impossible("provd", f"{facts.own_guest}.", advice=MOVE_FIRST)
+    advice = "Migrate that guest yourself, or resolve the check `guests`." if facts.drain else MOVE_FIRST
+    return impossible("provd", f"{facts.own_guest}.", advice=advice)
 
 
 def maintenance(facts: Facts) -> Check | None:

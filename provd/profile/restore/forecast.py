@@ -82,8 +82,6 @@ def forecast(plan: Plan, release: str) -> Forecast:
     _files(plan, release, found)
     _software(plan, release, found)
     _packages(plan, release, found)
-    _things(found, inventory.volumes(plan))
-    _things(found, inventory.covered(plan))
     _unmeasured(plan, found)
     if plan.old.source == "api":
         _unreadable(plan, found)
@@ -201,7 +199,8 @@ def _by_directory(files: Mapping[str, Thing]) -> Mapping[str, Thing]:
 
 def _files(plan: Plan, release: str, found: Forecast) -> None:
     old, files = plan.old, inventory.files(plan, release)
-    _things(found, ((f"/{path}", thing) for path, thing in sorted(_by_directory(files).items())))
+    by_path = ((f"/{path}", thing) for path, thing in sorted(_by_directory(files).items()))
+    _things(found, [*by_path, *inventory.volumes(plan), *inventory.covered(plan)])
     found.unarchived.update(inventory.unarchived(files))
     obstacles = {path: plan.obstacle(path, release) for path in sorted(plan.topics)}
     _add(
