@@ -52,7 +52,7 @@ def _sealing_key(config: Config, store: Store) -> Iterator[str]:
     credentials, path = credentials_dir(os.environ), config.paths.state_dir / STATE_FILE_NAME
     if not path.exists() and not (credentials is not None and (credentials / CREDENTIAL_NAME).exists()):
         yield (
-            f"the sealing key {path}. Copy it there before you start provd, unless it is a systemd "
+            f"the database key {path}. Copy it there before you start provd, unless it is a systemd "
             "credential. Without it, provd cannot read the root password for new hosts, notification "
             "targets, power passwords, saved settings, the keys of running rebuilds, "
             "or its access to a cluster that it created."
@@ -61,6 +61,6 @@ def _sealing_key(config: Config, store: Store) -> Iterator[str]:
     seal = Seal(load_master_key(config.paths.state_dir, credentials))
     check = store.read(SealedValues(seal).check)
     if check.result is not Result.OK:
-        yield f"the sealing key of the backup. {check.message} {check.advice}"
+        yield f"the database key of the backup. {check.message} {check.advice}"
     cluster = read_cluster_credentials(config.credentials, credentials)
     ClusterAccess(config, open_server_types(config), cluster, store, seal).check()

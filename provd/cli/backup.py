@@ -15,7 +15,7 @@ from provd.cli.output import confirm, yes_option
 def backup(client: Client, file: Path) -> None:
     """Save the database to a file, also while provd runs.
 
-    The copy has the stored settings, but not the YAML files, the sealing key or the installer images.
+    The copy has the stored settings, but not the YAML files, the database key or the installer images.
     """
     new = file.with_name(f"{file.name}.new")
     try:
@@ -34,7 +34,7 @@ def backup(client: Client, file: Path) -> None:
     finally:
         new.unlink(missing_ok=True)
     click.echo(
-        f"Saved the database to {file}. The YAML files, the sealing key and the images are not in it",
+        f"Saved the database to {file}. The YAML files, the database key and the images are not in it",
         err=True,
     )
 
@@ -47,7 +47,7 @@ def restore(client: Client, file: Path, yes: bool) -> None:
     """Replace the database with a backup. Stop provd first.
 
     Operations that were running at the time of the backup are paused, and browsers are signed out.
-    The command lists what this machine still lacks, such as the sealing key and the images.
+    The command lists what this machine still lacks, such as the database key and the images.
     """
     from provd.cli.after_restore import find_missing
     from provd.cli.offline import restore_backup

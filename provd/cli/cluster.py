@@ -4,11 +4,13 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked
-from provd.cli.members.forecast import print_forecast, restore_option, untested_option
+from provd.cli.members.confirmation import losses, print_findings, print_summary, verbose_option
+from provd.cli.members.forecast import restore_option, untested_option
 from provd.cli.operations import finish
 from provd.cli.output import (
     complete_host,
     confirm,
+    guests_option,
     minute,
     output_option,
     print_checks,
@@ -18,17 +20,19 @@ from provd.cli.output import (
     wait_option,
     yes_option,
 )
+from provd.cli.tree.jobs import CLUSTER_JOBS, ByJob
 
 
-@click.group()
+@click.group(cls=ByJob, jobs=CLUSTER_JOBS)
 def cluster() -> None:
-    """Create or check the Proxmox VE cluster that hosts join."""
+    """Work on the whole Proxmox VE cluster."""
 
 
 @cluster.command()
 @click.argument("name")
 @click.argument("hosts", nargs=-1, required=True, shell_complete=complete_host)
 @test_option
+@verbose_option
 @wait_option
 @yes_option
 @output_option
@@ -38,17 +42,22 @@ def create(
     name: str,
     hosts: tuple[str, ...],
     test_minutes: int,
+    verbose: bool,
     waits: bool,
     yes: bool,
     output: str,
 ) -> None:
-    """Install HOSTS and create a cluster with them. Erases their disks.
+    """Erase hosts, and install them as a new cluster.
 
-    The first host creates the cluster, then the others join it one at a time.
+    The first of HOSTS creates the cluster, then the others join it one at a time.
     """
     ids = [client.host(one)["id"] for one in hosts]
     request = {"name": name, "hosts": ids, "test_minutes": test_minutes}
-    confirm_hosts(client, "/api/cluster/create", request, f"Create the cluster {name}?", yes)
+    checked = check_hosts(client, "/api/cluster/create", request, verbose)
+    print_summary(
+        {"Create": ["The first host creates the cluster. The others join it."], **losses(checked["hosts"])}
+    )
+    confirm_erasure(checked, f"Create the cluster {name}?", yes)
     started = client.post("/api/cluster/create", request)["operations"]
     if output == "json" and not waits:
         print_json(started)
@@ -57,12 +66,13 @@ def create(
         finish(client, operation, waits, output)
 
 
-@cluster.command()
+@cluster.command("rebuild")
 @click.argument("hosts", nargs=-1, shell_complete=complete_host)
-@click.option("--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart.")
+@guests_option
 @restore_option
 @untested_option
 @click.option("--between", "window", metavar="22:00-06:00", help="Start rebuilds only between these times.")
+@verbose_option
 @yes_option
 @output_option
 @click.pass_obj
@@ -73,12 +83,14 @@ def renew(
     restore: str | None,
     accept_untested: tuple[str, ...],
     window: str | None,
+    verbose: bool,
     yes: bool,
     output: str,
 ) -> None:
-    """Rebuild HOSTS one at a time. Default: all nodes. Erases their disks.
+    """Erase and install all nodes, one at a time.
 
-    Before each rebuild, the guests of the host move to other nodes, and back afterwards.
+    With HOSTS, only those. The guests of each node migrate to other nodes first, and back afterwards.
+    `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
     """
     request = {
         "hosts": [client.host(one)["id"] for one in hosts] or None,
@@ -89,11 +101,14 @@ def renew(
         request["restore"] = restore
     if accept_untested:
         request["accept_untested"] = list(accept_untested)
-    confirm_hosts(client, "/api/cluster/renewal", request, "Rebuild them in this order?", yes)
+    checked = check_hosts(client, "/api/cluster/renewal", request, verbose)
+    happens = "One node at a time leaves the cluster, is installed, and joins it again."
+    print_summary({"Rebuild": [happens], **losses(checked["hosts"])})
+    confirm_erasure(checked, "Rebuild them in this order?", yes)
     print_renewal(client.post("/api/cluster/renewal", request), output)
 
 
-@cluster.command()
+@cluster.command("rollout")
 @click.argument("action", type=click.Choice(["show", "pause", "resume", "end"]), default="show")
 @click.option(
     "--leave-out", "host", metavar="HOST", help="Leave out this host first.", shell_complete=complete_host
@@ -101,11 +116,11 @@ def renew(
 @output_option
 @click.pass_obj
 def renewal(client: Client, action: str, host: str | None, output: str) -> None:
-    """Show or change the update, restart or renewal of the cluster.
+    """Follow, pause or end an update, restart or rebuild.
 
     \b
     pause   start with no further node
-    resume  continue, and repeat what failed; a renewal erases the remaining hosts
+    resume  continue, and repeat what failed; a rebuild erases the remaining hosts
     end     leave out all hosts that wait
     """
     if host is not None:
@@ -123,8 +138,9 @@ def print_renewal(found: Json, output: str) -> None:
         print_json(renewal)
         return
     if renewal is None:
-        click.echo("The cluster was never renewed")
+        click.echo("provd has not updated, restarted or rebuilt the cluster yet")
         return
+    click.echo(f"{renewal.get('kind', 'rebuild').capitalize()} of the cluster")
     rows = [(one["hostname"], one["state"], one["operation_id"] or "") for one in renewal["hosts"]]
     print_table(("host", "state", "operation"), rows, none="")
     for title, text in (
@@ -138,17 +154,21 @@ def print_renewal(found: Json, output: str) -> None:
             click.echo(f"{title}: {text}")
 
 
-def confirm_hosts(client: Client, path: str, request: Json, question: str, yes: bool) -> None:
+def check_hosts(client: Client, path: str, request: Json, verbose: bool) -> Json:
     """Check hosts before all of them are erased. Raises `Blocked`."""
-    checked = client.post(path, request, dry_run="true")
-    reports = checked["hosts"]
-    for report in reports:
+    checked: Json = client.post(path, request, dry_run="true")
+    for report in checked["hosts"]:
         if report["verdict"] == "blocked":
             raise Blocked(report["message"], report["checks"])
-    for report in reports:
-        click.echo(f"{report['hostname']}: erases {', '.join(report['disks'])}", err=True)
-        print_forecast(report, err=True)
-        print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
+    print_findings(checked["hosts"], verbose)
+    return checked
+
+
+def confirm_erasure(checked: Json, question: str, yes: bool) -> None:
+    reports = checked["hosts"]
+    if yes:  # The question does not name the disks then.
+        for report in reports:
+            click.echo(f"{report['hostname']}: erases {', '.join(report['disks'])}", err=True)
     erased = "; ".join(f"{', '.join(one['disks']) or 'the disk'} of {one['hostname']}" for one in reports)
     confirm(f"This erases {erased}. {question}", yes, name=checked.get("whole_cluster"))
 
@@ -157,9 +177,10 @@ def confirm_hosts(client: Client, path: str, request: Json, question: str, yes: 
 @output_option
 @click.pass_obj
 def check(client: Client, output: str) -> None:
-    """Check whether nodes can be rebuilt safely.
+    """Test provd's access to the nodes, and their setup.
 
-    The exit code is 3 if a check found a problem.
+    It asks each node now, and shows whether nodes can be rebuilt safely. The exit code is 3 if a check found
+    a problem.
     """
     found = client.post("/api/cluster")
     if output == "json":
@@ -179,9 +200,7 @@ def check(client: Client, output: str) -> None:
                 for one in found["members"]
             ]
             click.echo(f"{found['name']}, checked via {found['asked']}\n")
-            print_table(
-                ("member", "address", "votes", "state", "release", "certificate until"), rows, none=""
-            )
+            print_table(("node", "address", "votes", "state", "release", "certificate until"), rows, none="")
             click.echo(
                 f"\n{found['votes']} of {found['expected_votes']} votes present, {found['quorum']} needed: "
                 f"{'quorate' if found['quorate'] else click.style('no quorum', fg='red')}\n"
@@ -195,9 +214,12 @@ def check(client: Client, output: str) -> None:
 
 
 @cluster.command()
-@click.argument("member")
+@click.argument("member", metavar="NODE")
 @click.pass_obj
 def forget(client: Client, member: str) -> None:
-    """Forget a node and its SSH host key, after you reinstalled it yourself."""
+    """Forget the SSH host key of a node that you reinstalled.
+
+    provd also forgets the node, until it sees it in the cluster again.
+    """
     client.request("DELETE", f"/api/cluster/members/{member}")
     click.echo(f"Forgot {member}. provd pins its SSH host key again at the next connection", err=True)

@@ -1,72 +1,101 @@
-"""All commands except `serve`. The man page and the completion are generated from these definitions.
+"""All commands. The man page and the completion are generated from these definitions.
 
-Modules of commands import only what `provd --help` needs: the HTTP client, rich and the daemon's code are
-imported by the functions that use them.
+A command's module is imported when the command is used. It imports rich and the daemon's code only in the
+functions that need them.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from copy import copy
+from inspect import cleandoc
 from pathlib import Path
+from pkgutil import resolve_name
 
 import click
-from click.shell_completion import get_completion_class
 
 from provd import __version__
-from provd.cli.access import session, sign_in, token
-from provd.cli.backup import backup, restore
 from provd.cli.client import Client
-from provd.cli.cluster import cluster
-from provd.cli.doctor import check_config, doctor, report
 from provd.cli.errors import EXIT_INTERRUPTED, Blocked, Failed, WrongUse
-from provd.cli.hosts import host, preflight
-from provd.cli.hosts_file import apply, export
-from provd.cli.images import image
-from provd.cli.login import login, logout
-from provd.cli.machines import machine
-from provd.cli.members.files import files
-from provd.cli.members.leftovers import leftovers, repair
-from provd.cli.members.replace import COMMANDS as REPLACEMENT
-from provd.cli.members.schedule import schedule
-from provd.cli.members.snapshots import snapshots
-from provd.cli.members.updates import (
-    maintenance,
-    restart_cluster,
-    restart_host,
-    update_cluster,
-    update_host,
-    updates,
-)
-from provd.cli.onboarding.connect import connect, disconnect, import_members
-from provd.cli.onboarding.inspection import inspect, install
-from provd.cli.onboarding.recovery import recovery
-from provd.cli.onboarding.selftest import selftest
-from provd.cli.onboarding.settings import settings
-from provd.cli.onboarding.setup import setup
-from provd.cli.operations import operation
 from provd.cli.output import print_checks
-from provd.cli.power import boot_once, power, trust_bmc
-from provd.cli.status import status
-from provd.cli.system_disks import disks
-from provd.cli.wipe import certificate, wipe
+from provd.cli.tree.jobs import Map
+from provd.cli.tree.lazy import LazyCommands
 from provd.deprecated import commands as deprecated_commands
 from provd.domain.errors import ConfigError, ProvdError, leaves_of
 
-OLD_NAMES = {
-    "protect": host.commands["protect"],
-    "unprotect": host.commands["unprotect"],
-    "rehearse": preflight,
+SOURCES = {
+    "status": "status:status",
+    "host": "hosts:host",
+    "host edit": "edit_host:edit",
+    "host inspect": "onboarding.inspection:inspect",
+    "host install": "onboarding.inspection:install",
+    "host rebuild": "members.rebuild:rebuild",
+    "host update": "members.updates:update_host",
+    "host restart": "members.updates:restart_host",
+    "host maintenance": "members.updates:maintenance",
+    "host replace": "members.replace:replace",
+    "host guests": "members.guests:guests",
+    "host files": "members.files:files",
+    "host saved-settings": "members.snapshots:snapshots",
+    "host unfinished": "members.leftovers:leftovers",
+    "host repair": "members.leftovers:repair",
+    "host power": "power:power",
+    "host boot-once": "power:boot_once",
+    "host trust-bmc": "power:trust_bmc",
+    "host erase": "wipe:wipe",
+    "host remove": "members.removal:remove",
+    "preflight": "members.rebuild:preflight",
+    "apply": "hosts_file:apply",
+    "export": "hosts_file:export",
+    "operation": "operations:operation",
+    "operation certificate": "wipe:certificate",
+    "operation disks": "system_disks:disks",
+    "machine": "machines:machine",
+    "image": "images:image",
+    "selftest": "onboarding.selftest:selftest",
+    "cluster": "cluster:cluster",
+    "cluster status": "members.cluster_status:cluster_status",
+    "cluster connect": "onboarding.connect:connect",
+    "cluster disconnect": "onboarding.connect:disconnect",
+    "cluster import": "onboarding.connect:import_members",
+    "cluster updates": "members.updates:updates",
+    "cluster update": "members.updates:update_cluster",
+    "cluster restart": "members.updates:restart_cluster",
+    "cluster schedule": "members.schedule:schedule",
+    "settings": "onboarding.settings:settings",
+    "doctor": "doctor:doctor",
+    "report": "doctor:report",
+    "login": "login:login",
+    "logout": "login:logout",
+    "sign-in": "access:sign_in",
+    "session": "access:session",
+    "token": "access:token",
+    "recovery": "onboarding.recovery:recovery",
+    "backup": "backup:backup",
+    "restore": "backup:restore",
+    "check-config": "doctor:check_config",
+    "setup": "onboarding.setup:setup",
 }
+"""The commands that are not defined together with their group, as `module:name` in provd.cli."""
+
+ALIASES = {
+    "protect": "host protect",
+    "unprotect": "host unprotect",
+    "rehearse": "preflight",
+    "host add": "host register",
+    "host wipe": "host erase",
+    "host snapshots": "host saved-settings",
+    "host leftovers": "host unfinished",
+    "host reboot": "host restart",
+    "cluster renew": "cluster rebuild",
+    "cluster renewal": "cluster rollout",
+}
+"""These work like the command that they stand for. No help lists them."""
 
 
-class Commands(click.Group):
-    def list_commands(self, context: click.Context) -> list[str]:
-        """In the order of their definition."""
-        return list(self.commands)
-
-    def get_command(self, context: click.Context, name: str) -> click.Command | None:
-        return super().get_command(context, name) or OLD_NAMES.get(name)
-
-
-@click.group(cls=Commands, context_settings={"help_option_names": ["-h", "--help"]})
+@click.group(
+    cls=Map,
+    context_settings={"help_option_names": ["-h", "--help"]},
+    epilog="`provd host --help` and `provd cluster --help` list more commands.",
+)
 @click.version_option(__version__, message="provd %(version)s")
 @click.option(
     "--server",
@@ -83,7 +112,7 @@ class Commands(click.Group):
 )
 @click.pass_context
 def provd(context: click.Context, server: str | None, config: Path | None) -> None:
-    """Install and rebuild the machines of a Proxmox VE homelab."""
+    """Install, update and recover the nodes of a Proxmox VE cluster."""
     context.obj = Client(server, config)
 
 
@@ -92,19 +121,7 @@ def use_config(context: click.Context, _option: click.Parameter, file: Path | No
         context.obj = Client(config=file)
 
 
-def accept_config(command: click.Command) -> None:
-    """Accept the global option `--config` after the command, too."""
-    if isinstance(command, click.Group):
-        for inner in command.commands.values():
-            accept_config(inner)
-    else:
-        path = click.Path(path_type=Path)
-        command.params.append(
-            click.Option(["--config"], type=path, callback=use_config, expose_value=False, hidden=True)
-        )
-
-
-@click.command()
+@provd.command()
 @click.pass_obj
 def serve(client: Client) -> None:
     """Run the daemon."""
@@ -114,19 +131,21 @@ def serve(client: Client) -> None:
     raise click.exceptions.Exit(serve(["--config", str(client.config_file)] if client.config_file else []))
 
 
-@click.command()
+@provd.command()
 @click.argument("shell", type=click.Choice(["bash", "zsh", "fish"]))
 def completion(shell: str) -> None:
     """Print the completion for a shell.
 
     For bash: provd completion bash > /usr/share/bash-completion/completions/provd
     """
+    from click.shell_completion import get_completion_class
+
     kind = get_completion_class(shell)
     assert kind is not None
     click.echo(kind(provd, {}, "provd", "_PROVD_COMPLETE").source())
 
 
-@click.command("man-page")
+@provd.command("man-page")
 def man_page() -> None:
     """Print the manual page."""
     from provd.cli.man_page import render
@@ -134,62 +153,51 @@ def man_page() -> None:
     click.echo(render(provd), nl=False)
 
 
-for command in (
-    power,
-    boot_once,
-    trust_bmc,
-    wipe,
-    leftovers,
-    repair,
-    *REPLACEMENT,
-    snapshots,
-    files,
-    update_host,
-    restart_host,
-    maintenance,
-):
-    host.add_command(command)
-for command in (inspect, install):
-    host.add_command(command)
-for command in (connect, disconnect, import_members, schedule):
-    cluster.add_command(command)
-cluster.add_command(update_cluster)
-cluster.add_command(restart_cluster)
-cluster.add_command(updates)
-operation.add_command(certificate)
-operation.add_command(disks)
+def find(path: str) -> click.Command:
+    """By words such as `host list`."""
+    command: click.Command = provd
+    for word in path.split():
+        assert isinstance(command, click.Group)
+        command = command.commands[word]
+    return command
 
-for command in (
-    status,
-    host,
-    preflight,
-    apply,
-    export,
-    operation,
-    machine,
-    image,
-    selftest,
-    cluster,
-    settings,
-    doctor,
-    report,
-    login,
-    logout,
-    sign_in,
-    session,
-    token,
-    recovery,
-    backup,
-    restore,
-    check_config,
-    setup,
-    serve,
-    completion,
-    man_page,
-):
-    provd.add_command(command)
-    accept_config(command)
-deprecated_commands.install(provd)
+
+def _names_in(group: str, paths: Mapping[str, str]) -> list[str]:
+    return [path.rpartition(" ")[2] for path in paths if path.rpartition(" ")[0] == group]
+
+
+def _fill(group: click.Group, path: str) -> None:
+    """Add the commands of other modules, and the aliases."""
+    own = group.commands
+
+    def load(name: str) -> click.Command:
+        inner = f"{path} {name}".lstrip()
+        if inner in ALIASES:
+            alias = copy(find(ALIASES[inner]))
+            alias.name, alias.hidden = name, True
+            return alias
+        command: click.Command = own.get(name) or resolve_name(f"provd.cli.{SOURCES[inner]}")
+        _prepare(command, inner)
+        return command
+
+    group.commands = LazyCommands([*_names_in(path, SOURCES), *own, *_names_in(path, ALIASES)], load)
+
+
+def _prepare(command: click.Command, path: str) -> None:
+    # Lists show the whole first paragraph. click would cut it off.
+    command.short_help = " ".join(cleandoc(command.help or "").partition("\n\n")[0].split())
+    if isinstance(command, click.Group):
+        _fill(command, path)
+        return
+    # The global option also works after the command.
+    file = click.Path(path_type=Path)
+    command.params.append(
+        click.Option(["--config"], type=file, callback=use_config, expose_value=False, hidden=True)
+    )
+    deprecated_commands.wrap(command, path)
+
+
+_fill(provd, "")
 
 
 def run(arguments: Sequence[str]) -> int:

@@ -10,6 +10,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Failed, NotAccepted, Unreachable
+from provd.cli.words import title_of
 from provd.domain.text.wording import capitalized
 
 RETRY_SECONDS = 1.0
@@ -89,6 +90,6 @@ def check_outcome(operation: Json) -> None:
     """Raises `Failed` unless the operation succeeded."""
     if operation["outcome"] == "done":
         return
-    title = f"{operation['kind']} {operation['id']} of {operation['hostname']} {operation['outcome']}:"
+    title = f"{title_of(operation)} {operation['outcome']}:"
     reason = [operation["cause"] or operation["detail"], *operation["evidence"], *operation["advice"]]
     raise Failed(capitalized("\n  ".join([title, *filter(None, reason)])))

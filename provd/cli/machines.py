@@ -14,7 +14,7 @@ QUESTIONS = {
 
 @click.group()
 def machine() -> None:
-    """List discovered machines, and confirm that machines are yours."""
+    """Find new machines, and confirm that a machine is yours."""
 
 
 def waiting(client: Client) -> list[Json]:
@@ -26,7 +26,7 @@ def waiting(client: Client) -> list[Json]:
 @output_option
 @click.pass_obj
 def list_machines(client: Client, output: str) -> None:
-    """List machines that wait for your decision."""
+    """List machines that an operation asks you to confirm."""
     found = waiting(client)
     if output == "json":
         print_json(found)
@@ -45,7 +45,7 @@ def list_machines(client: Client, output: str) -> None:
 @output_option
 @click.pass_obj
 def discovered(client: Client, output: str) -> None:
-    """List machines that have booted from the network, and are not registered.
+    """List unregistered machines that have booted from the network.
 
     To add one: provd host inspect MAC
     """

@@ -45,7 +45,7 @@ def _lines(program: click.Group) -> Iterator[str]:
 
 
 def _commands(group: click.Group, context: click.Context) -> Iterator[str]:
-    for name in group.list_commands(context):
+    for name in group.commands:
         command = group.commands[name]
         if command.hidden:
             continue

@@ -231,4 +231,4 @@ def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[s
                 copyfileobj(source, target)
         kept = state_dir / KEPT if database_path(config).exists() else None
         paused = restore(directory / backup.name, database_path(config), original=backup)
-    return kept, [f"{one.kind} {one.id} of {one.hostname}" for one in paused]
+    return kept, [f"{one.noun} {one.id} of {one.hostname}" for one in paused]

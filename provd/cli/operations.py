@@ -15,6 +15,7 @@ from provd.cli.output import (
     print_table,
     yes_option,
 )
+from provd.cli.words import kind_of, title_of
 
 operations_argument = click.argument("operations", nargs=-1, required=True, metavar="OPERATION...")
 
@@ -51,7 +52,14 @@ def list_operations(client: Client, everything: bool, output: str) -> None:
         print_json(found)
         return
     rows = [
-        (one["id"], one["kind"], one["hostname"], minute(one["started_at"]), one["started_by"], state_of(one))
+        (
+            one["id"],
+            kind_of(one),
+            one["hostname"],
+            minute(one["started_at"]),
+            one["started_by"],
+            state_of(one),
+        )
         for one in found
     ]
     print_table(("id", "kind", "host", "started", "by", "state"), rows, none="No operation is running")
@@ -73,7 +81,7 @@ def show(client: Client, operation: str, output: str) -> None:
         return
     print_fields(
         {
-            "operation": f"{found['id']}, {found['kind']} of {found['hostname']}",
+            "operation": f"{found['id']}, {kind_of(found)} of {found['hostname']}",
             "state": state_of(found),
             "started": f"{minute(found['started_at'])} by {found['started_by']}",
             "finished": minute(found["finished_at"]) if found["finished_at"] else "",
@@ -141,10 +149,13 @@ def cancel_operation(client: Client, number: int, yes: bool, output: str) -> Non
 @output_option
 @click.pass_obj
 def resume(client: Client, operations: tuple[str, ...], yes: bool, output: str) -> None:
-    """Continue paused operations. A host that waits for its installation will be erased."""
+    """Continue paused operations. That may erase their hosts.
+
+    A host that waits for its installation will be erased.
+    """
     for one in operations:
         found = find(client, one)
-        title = f"{found['kind']} {found['id']} of {found['hostname']}"
+        title = title_of(found)
         confirm(f"Continue {title}? This may erase the disks of {found['hostname']}.", yes)
         finish(client, client.post(f"/api/operations/{found['id']}/resume"), False, output)
 
@@ -153,7 +164,7 @@ def resume(client: Client, operations: tuple[str, ...], yes: bool, output: str) 
 @click.argument("operation")
 @click.pass_obj
 def password(client: Client, operation: str) -> None:
-    """Enter the cluster's root password for an operation that waits for it."""
+    """Enter the cluster's root password for a waiting operation."""
     found = find(client, operation)
     entered = click.prompt("Root password of the cluster", hide_input=True, err=True)
     client.post(f"/api/operations/{found['id']}/cluster-password", {"cluster_password": entered})
@@ -161,7 +172,7 @@ def password(client: Client, operation: str) -> None:
 
 def finish(client: Client, started: Json, waits: bool, output: str) -> None:
     """Report a started operation, or wait for its end. Raises `Failed` unless it succeeds."""
-    title = f"{started['kind']} {started['id']} of {started['hostname']}"
+    title = title_of(started)
     if waits:
         from provd.cli.wait import wait
 

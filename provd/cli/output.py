@@ -11,8 +11,9 @@ from typing import IO, Any, TypeVar
 import click
 from click.shell_completion import CompletionItem
 
-from provd.cli.client import Client, Json
+from provd.cli.client import Client
 from provd.cli.errors import WrongUse
+from provd.domain.text.labels import check_words
 from provd.domain.text.wording import duration
 from provd.system.small_files import LARGEST_CREDENTIAL, decode_text
 
@@ -73,6 +74,9 @@ password_option = click.option(
     metavar="FILE",
     callback=lambda _context, _option, file: read_password(file) if file else None,
     help="The cluster's root password, if provd does not know it; - for stdin.",
+)
+guests_option = click.option(
+    "--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart."
 )
 host_argument = click.argument("host", shell_complete=complete_host)
 
@@ -156,12 +160,12 @@ def print_checks(checks: Iterable[Mapping[str, Any]], conclusion: str = "", *, e
 
 def check_lines(checks: Sequence[Mapping[str, Any]], width: int) -> Iterator[str]:
     """Each check with its evidence and advice."""
-    name = max((len(check["name"]) for check in checks), default=0)
+    name = max((len(check_words(check["name"])) for check in checks), default=0)
     indent = " " * (name + 4)
     for check in checks:
         symbol, colour = SYMBOLS["note" if check.get("note") else check["result"]]
         message = folded(check["message"], width - len(indent), indent)
-        yield f"{click.style(symbol, fg=colour)} {check['name']:{name}}  {message}"
+        yield f"{click.style(symbol, fg=colour)} {check_words(check['name']):{name}}  {message}"
         if evidence := check["evidence"]:
             yield f"{indent}{folded(f'({evidence})', width - len(indent), indent)}"
         if check["advice"]:
@@ -172,17 +176,3 @@ def folded(text: str, width: int, indent: str) -> str:
     return f"\n{indent}".join(
         textwrap.wrap(text, max(width, 30), break_long_words=False, break_on_hyphens=False)
     )
-
-
-def styled_health(node: Json | None) -> str:
-    """Like `offline for 5 min`. Empty for a host that is no node of the cluster."""
-    if node is None:
-        return ""
-    lasts = f" for {age(node['since']).removesuffix(' ago')}" if node["since"] else ""
-    colour = "red" if node["needs_attention"] else "green" if node["status"] == "well" else "blue"
-    return click.style(f"{node['status']}{lasts}", fg=colour)
-
-
-def attention_word(host: Json) -> str:
-    node = host.get("health")
-    return str(host["attention"] or (node["status"] if node and node["needs_attention"] else ""))

@@ -5,10 +5,13 @@ import click
 from provd.cli.client import Client
 from provd.cli.errors import WrongUse
 from provd.cli.output import confirm, host_argument, minute, yes_option
+from provd.cli.tree.either_order import WordOrHost, word_and_host
+
+ACTIONS = ("status", "on", "off", "reset", "network-boot")
 
 
 @click.command()
-@click.argument("action", type=click.Choice(["status", "on", "off", "reset", "network-boot"]))
+@click.argument("action", type=WordOrHost(ACTIONS))
 @host_argument
 @yes_option
 @click.pass_obj
@@ -18,6 +21,7 @@ def power(client: Client, action: str, host: str, yes: bool) -> None:
     off and reset act immediately, without shutting down the operating system. network-boot lets it boot from
     the network at its next start.
     """
+    action, host = word_and_host(ACTIONS, action, host)
     found = client.host(host)
     if action == "status":
         for driver in client.get(f"/api/hosts/{found['id']}/power")["drivers"]:

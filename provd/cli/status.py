@@ -13,8 +13,8 @@ from provd.cli.output import (
     print_fields,
     print_json,
     print_table,
-    styled_health,
 )
+from provd.cli.words import kind_of, named_state, styled_health
 from provd.domain.text.wording import duration
 
 
@@ -30,7 +30,7 @@ def status(client: Client, output: str) -> None:
     if output == "json":
         print_json(found)
     else:
-        hosts = ", ".join(f"{count} {state}" for state, count in found["hosts"].items() if count)
+        hosts = ", ".join(f"{count} {named_state(state)}" for state, count in found["hosts"].items() if count)
         attention = found.get("health", {}).get("attention", ())
         print_fields(
             {
@@ -38,7 +38,7 @@ def status(client: Client, output: str) -> None:
                 "running for": duration(found["uptime_seconds"]),
                 "hosts": hosts or "none yet",
                 "next step": "" if any(one["urgent"] for one in attention) else next_step(client),
-                "renewal": described(renewal) if (renewal := found.get("renewal")) else "",
+                "rollout": described(renewal) if (renewal := found.get("renewal")) else "",
             }
         )
         if nodes := found.get("health", {}).get("nodes"):
@@ -47,7 +47,7 @@ def status(client: Client, output: str) -> None:
         if found["operations"]:
             click.echo()
             rows = [
-                (one["id"], one["kind"], one["hostname"], one["paused"] or "running")
+                (one["id"], kind_of(one), one["hostname"], one["paused"] or "running")
                 for one in found["operations"]
             ]
             print_table(("operation", "kind", "host", "state"), rows, none="")
@@ -59,14 +59,15 @@ def status(client: Client, output: str) -> None:
 
 
 def _node_row(node: Json) -> tuple[str, ...]:
-    pending, saved = node["pending_updates"], node["settings_saved_at"]
+    return node["node"], styled_health(node), pending_words(node), age(node["settings_saved_at"])
+
+
+def pending_words(node: Json) -> str:
+    pending = node["pending_updates"]
     updates = "unknown" if pending is None else str(pending or "none")
-    return (
-        node["node"],
-        styled_health(node),
-        f"{updates}, with a restart" if node["needs_restart"] else updates,
-        age(saved) if saved else "never",
-    )
+    if node.get("restart_due") or (node["needs_restart"] and not pending):
+        return f"{updates}, restart due"
+    return f"{updates}, with a restart" if node["needs_restart"] else updates
 
 
 def next_step(client: Client) -> str:

@@ -14,7 +14,8 @@ from rich.text import Text
 from provd.cli.client import Client, Json
 from provd.cli.errors import EXIT_INTERRUPTED, Failed, Unreachable
 from provd.cli.follow import follow, print_lines, seconds_of
-from provd.domain.text.wording import duration
+from provd.cli.words import title_of
+from provd.domain.text.wording import capitalized, duration
 
 SYMBOLS = {"done": ("✓", "green"), "stopped": ("✗", "red"), "ahead": ("·", "dim")}
 
@@ -66,7 +67,7 @@ def notes(client: Client, operation: Json) -> list[str]:
         case "disks" if operation["kind"] == "rebuild":
             return [f"Select the disk to install on: provd operation disks {operation['id']}"]
         case "disks":
-            return [f"Select the disks to erase: provd host wipe {host['hostname']}"]
+            return [f"Select the disks to erase: provd host erase {host['hostname']}"]
         case "password":
             return [f"Enter the cluster's password: provd operation password {operation['id']}"]
         case "paused":
@@ -81,7 +82,7 @@ def wait(client: Client, operation: Json) -> Json:
     """The operation when it is over. Without a terminal, its log is shown instead of the steps."""
     number = operation["id"]
     terminal = sys.stderr.isatty()
-    title = f"{operation['kind'].capitalize()} {number} of {operation['hostname']}"
+    title = capitalized(title_of(operation))
     click.echo(click.style(title, bold=True), err=True)
     try:
         if terminal:

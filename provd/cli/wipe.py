@@ -21,7 +21,7 @@ from provd.cli.output import (
 from provd.domain.text.wording import size
 
 
-@click.command()
+@click.command("erase")
 @host_argument
 @click.option(
     "--disk",

@@ -4,7 +4,6 @@ import os
 import sys
 from collections.abc import Callable
 from functools import partial
-from typing import Any
 
 import click
 
@@ -17,19 +16,18 @@ DEFAULT_DATABASE = DEFAULT_STATE / "provd.db"
 """An installation without a configuration has only this."""
 
 
-def install(provd: click.Group) -> None:
-    def wrap(wrapper: Callback, *names: str) -> None:
-        for name in names:
-            command: Any = provd
-            for word in name.split():
-                command = command.commands[word]
+def wrap(command: click.Command, path: str) -> None:
+    """`path` has the words of the command, such as `token list`."""
+
+    def add(wrapper: Callback, *paths: str) -> None:
+        if path in paths:
             command.callback = partial(wrapper, command.callback)
 
-    wrap(_without_daemon, "token create", "token list", "token revoke")
-    wrap(_without_daemon, "image list", "image verify", "image default", "image remove")
-    wrap(_without_daemon, "cluster check", "cluster forget", "preflight")
-    wrap(_ask_only_on_terminal, "image remove")
-    wrap(_explain_exit_code, "doctor", "preflight", "cluster check")
+    add(_without_daemon, "token create", "token list", "token revoke")
+    add(_without_daemon, "image list", "image verify", "image default", "image remove")
+    add(_without_daemon, "cluster check", "cluster forget", "preflight")
+    add(_ask_only_on_terminal, "image remove")
+    add(_explain_exit_code, "doctor", "preflight", "cluster check")
 
 
 def _without_daemon(run: Callback, /, **arguments: object) -> None:
@@ -55,6 +53,11 @@ def _explain_exit_code(run: Callback, /, **arguments: object) -> None:
     try:
         run(**arguments)
     except click.exceptions.Exit as exc:
-        if exc.exit_code == Blocked.exit_code and not sys.stdout.isatty():
+        if exc.exit_code == Blocked.exit_code and _is_script_for_first_release():
             click.echo("A check found a problem: the exit code is 3. In provd 0.1 it was 1", err=True)
         raise
+
+
+def _is_script_for_first_release() -> bool:
+    """Whether it uses a spelling that only provd 0.1 has documented."""
+    return click.get_current_context().info_name == "rehearse" or "--json" in sys.argv

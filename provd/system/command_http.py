@@ -40,10 +40,12 @@ class Response:
     def iter_bytes(self) -> Iterator[bytes]:
         """Each piece as soon as it arrives."""
         with _transport():
+            missing = int(self._response.getheader("Content-Length", "0"))
             while piece := self._response.read1(PIECE):
+                missing -= len(piece)
                 yield piece
-            # Only this call raises if the body is shorter than announced.
-            self._response.read()
+        if missing > 0:  # http.client notices this only for a chunked body.
+            raise TransportError(f"the connection was closed {missing} bytes before the end")
 
     def iter_lines(self) -> Iterator[str]:
         rest = b""

@@ -19,12 +19,13 @@ from provd.domain.errors import NotFound
 from provd.domain.health import Status
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
 from provd.domain.operations import kind_words
+from provd.domain.text.labels import check_words, state_words
 from provd.domain.text.wording import capitalized, size
 from provd.store import activity
 from provd.store.database import Store, now
 from provd.web.http import assets
 from provd.web.json_views import NodeHealthView, View, activity_view, rfc3339
-from provd.web.words import check_words, prose, source_words, state_words
+from provd.web.words import prose, source_words
 
 RECENT = 50
 """Maximum rows in short lists."""

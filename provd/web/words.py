@@ -4,32 +4,6 @@ import re
 
 from markupsafe import Markup, escape
 
-from provd.domain.health import Status
-from provd.domain.lifecycle import State
-
-STATES: dict[str, str] = {
-    State.PXE_READY: "waiting for boot",
-    State.PXE_BOOTED: "starting installer",
-    State.FIRST_BOOT: "setting up",
-    Status.MAINTENANCE: "in maintenance",
-}
-
-CHECKS = {
-    "member": "node",
-    "members": "nodes",
-    "snapshot": "saved settings",
-    "cards": "network cards",
-    "nic": "network card",
-}
-
-
-def state_words(state: str) -> str:
-    return STATES.get(state, state)
-
-
-def check_words(name: str) -> str:
-    return CHECKS.get(name, name)
-
 
 def source_words(name: str) -> str:
     """`Saved settings 12` for `snapshot-12`."""

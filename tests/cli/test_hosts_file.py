@@ -6,7 +6,6 @@ from io import BytesIO
 from itertools import count
 
 import click
-import json
 import pytest
 import trio
 

@@ -3,7 +3,7 @@
 import click
 
 from provd.cli import errors
-from provd.cli.commands import OLD_NAMES, provd
+from provd.cli.commands import provd
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerTypesFile
 from provd.domain.activity import Event
@@ -22,8 +22,6 @@ def declared(parts):
         yield f"metric {metric.name}: {metric.type}"
         yield from (f"metric {one.name}: label {label}" for one in metric.samples for label in one.labels)
     yield from command("command provd", provd)
-    for name, old in OLD_NAMES.items():
-        yield from command(f"command provd {name}", old)
     for name, value in vars(errors).items():
         if isinstance(code := getattr(value, "exit_code", value), int):
             yield f"exit code {name}: {code}"

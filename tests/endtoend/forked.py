@@ -20,7 +20,16 @@ from attrs import frozen
 _context = get_context("forkserver")
 # The first ones are loaded only when they are used, which would be in each process again.
 _context.set_forkserver_preload(
-    ["_strptime", "encodings.idna", "paramiko", "provd.cli.serve", "provd.cli.commands"]
+    [
+        "_strptime",
+        "encodings.idna",
+        "paramiko",
+        "provd.cli.serve",
+        "provd.cli.commands",
+        "provd.cli.wait",
+        "provd.cli.hosts",
+        "provd.system.command_http",
+    ]
 )
 
 

@@ -1,6 +1,7 @@
-"""The command for the files in the archives and snapshots of a host."""
+"""The command for the files in the archives and saved settings of a host."""
 
 import os
+import re
 import shlex
 import sys
 from pathlib import Path
@@ -33,7 +34,7 @@ VERIFY_SECONDS = 900.0
     "--from",
     "source",
     metavar="SOURCE",
-    help="A name such as snapshot-12, or archive or snapshot for the newest one that has PATH.",
+    help="A name such as settings-12, or archive or settings for the newest one that has PATH.",
 )
 @click.option("-d", "--download", is_flag=True, help="Save it in this directory; a folder as a tar.gz file.")
 @click.option("--to", metavar="FILE", help="Download it to this file or directory; - for stdout.")
@@ -58,9 +59,11 @@ def files(
 ) -> None:
     """List, compare and download the saved files of a host.
 
-    Without PATH, it lists the archives and snapshots. PATH comes from the newest archive that has it, else
-    from the newest snapshot. To get a file back: provd host files pve1 /opt/app/config.yml --download
+    Without PATH, it lists the archives and saved settings. PATH comes from the newest archive that has it,
+    else from the newest saved settings. To get a file back:
+    provd host files pve1 /opt/app/config.yml --download
     """
+    source, against = _api_name(source), _api_name(against)
     download, diff = download or to is not None, diff or against is not None
     if download and diff:
         raise WrongUse("Choose either a download or a diff")
@@ -91,14 +94,23 @@ def files(
         show(found)
 
 
+def _api_name(name: str | None) -> str | None:
+    """The API calls the source `settings-12` `snapshot-12`."""
+    return name and re.sub(r"^settings\b", "snapshot", name)
+
+
+def _name(source: Json) -> str:
+    return re.sub(r"^snapshot\b", "settings", source["name"])
+
+
 def _origin(source: Json) -> str:
-    return f"{source['name']} of {minute(source['taken_at'])}"
+    return f"{_name(source)} of {minute(source['taken_at'])}"
 
 
 def _print_sources(found: Json) -> None:
     rows = [
         (
-            one["name"],
+            _name(one),
             minute(one["taken_at"]),
             f"operation {one['operation_id']}" if one["operation_id"] else "",
             *(
@@ -114,7 +126,7 @@ def _print_sources(found: Json) -> None:
     )
     for one in found["sources"]:
         if one["damaged"]:
-            click.echo(f"Warning: {one['name']} is damaged.", err=True)
+            click.echo(f"Warning: {_name(one)} is damaged.", err=True)
     if found["error"]:
         click.echo(f"Warning: the archives cannot be listed: {found['error']}", err=True)
     if rows:
@@ -149,7 +161,7 @@ def _print_saved(found: Json) -> None:
 
 def _print_others(found: Json) -> None:
     for one in found["others"]:
-        entry, name = one["entry"], one["source"]["name"]
+        entry, name = one["entry"], _name(one["source"])
         what = f"{entry['files']} files there" if entry["type"] == "folder" else "another version"
         click.echo(f"{_origin(one['source'])} has {what} ({size(entry['size'])}): --from {name}", err=True)
 
@@ -184,7 +196,9 @@ def _download(client: Client, api: str, found: Json, to: str, yes: bool) -> Path
     file = Path(to)
     try:
         if file.is_dir() or to.endswith("/"):
-            file /= Path(entry["name"] or source).name + ("" if entry["type"] == "file" else ".tar.gz")
+            file /= Path(entry["name"] or _name(found["source"])).name + (
+                "" if entry["type"] == "file" else ".tar.gz"
+            )
         if file.exists() and not file.is_file():
             raise WrongUse(f"{file} is not a regular file. Choose another name with --to")
         if existed := os.path.lexists(file):

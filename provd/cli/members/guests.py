@@ -39,9 +39,9 @@ def guests(
     yes: bool,
     output: str,
 ) -> None:
-    """List, start and restore the guests of a dead or replaced node.
+    """Start or restore the guests of a dead or replaced node.
 
-    Each option with a VMID can be repeated.
+    Without options, it lists them. Each option with a VMID can be repeated.
     """
     if set(restore) & set(from_replica) or set(dismiss) & {*start, *restore, *from_replica}:
         raise WrongUse("Choose one action for each guest")

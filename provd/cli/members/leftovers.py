@@ -9,13 +9,13 @@ from provd.cli.operations import finish
 from provd.cli.output import host_argument, output_option, print_json, print_table, wait_option
 
 
-@click.command()
+@click.command("unfinished")
 @host_argument
-@click.option("--dismiss", metavar="STEP", help="Forget this entry. Changes nothing in the cluster.")
+@click.option("--dismiss", metavar="STEP", help="Forget this step. Changes nothing in the cluster.")
 @output_option
 @click.pass_obj
 def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> None:
-    """List what operations have left behind."""
+    """List the steps that operations could not do or undo."""
     found = client.host(host)
     path = f"/api/hosts/{found['id']}/leftovers"
     if dismiss is not None:
@@ -26,7 +26,7 @@ def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> No
         return
     rows = [(one["step"], one["message"]) for one in left["leftovers"]]
     none = left["cannot_repair"] if found["operation_id"] else "Nothing is left to do."
-    print_table(("step", "leftover"), rows, none=none)
+    print_table(("step", "what is unfinished"), rows, none=none)
     if rows and left.get("in_maintenance"):
         click.echo(
             f"It is in maintenance. To end it: provd host maintenance {found['hostname']} off", err=True
@@ -43,5 +43,5 @@ def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> No
 @output_option
 @click.pass_obj
 def repair(client: Client, host: str, waits: bool, output: str) -> None:
-    """Repeat failed steps and bring guests back."""
+    """Repeat the unfinished steps, and bring guests back."""
     finish(client, client.post(f"/api/hosts/{client.host(host)['id']}/repair", {}), waits, output)

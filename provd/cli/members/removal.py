@@ -40,11 +40,11 @@ def remove(
     disks = ", ".join(map(described, known)) or "the disks that you select when it has reported them"
     erasure = f", and erase {disks}" if wipe else ""
     lost = ", ".join(checked["lost_guests"])
-    for sentence in (*checked["forgets"], *([f"These guests cannot move: {lost}."] if lost else [])):
+    for sentence in (*checked["forgets"], *([f"These guests cannot migrate: {lost}."] if lost else [])):
         click.echo(sentence, err=True)
     confirm(f"Remove {found['hostname']} from {where}{erasure}?", yes)
     if checked["ends_replacement"]:
-        confirm(f"{found['hostname']} is offline. Give up replacing it from its snapshots?", yes)
+        confirm(f"{found['hostname']} is offline. Give up replacing it from its saved settings?", yes)
     body = {"cluster_password": password} if password else None
     query = {"cluster": cluster, "wipe": found["hostname"] if wipe else None}
     operation = client.request("DELETE", f"/api/hosts/{found['id']}", body, **query)

@@ -6,15 +6,15 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked, WrongUse
+from provd.cli.members.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.members.forecast import untested_option
-from provd.cli.members.guests import guests
 from provd.cli.operations import finish
 from provd.cli.output import (
+    age,
     confirm,
     host_argument,
     output_option,
     password_option,
-    print_checks,
     print_json,
     wait_option,
     yes_option,
@@ -31,14 +31,16 @@ def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple
 
 @click.command()
 @host_argument
-@click.option("--mac", help="The boot card of another machine. Default: the same machine with a new disk.")
+@click.option(
+    "--mac", help="Another machine's network card for booting. Default: the same machine with a new disk."
+)
 @click.option(
     "--card",
     "cards",
     multiple=True,
     metavar="NAME=MAC",
     callback=_parse_cards,
-    help="The card that takes an old name. Repeat it for all cards. Default: provd's proposal.",
+    help="The network card that takes an old name. Repeat it for each. Default: provd's proposal.",
 )
 @click.option("--serial", help="The serial number of that machine, so that it needs no confirmation.")
 @click.option(
@@ -66,15 +68,23 @@ def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple
     help="Restore this guest from its newest verified backup. Can be repeated.",
 )
 @click.option("--start-restored", is_flag=True, help="Start the restored guests.")
-@click.option("--snapshot", type=int, metavar="ID", help="The snapshot to restore. Default: the newest.")
+@click.option(
+    "--saved-settings",
+    "snapshot",
+    type=int,
+    metavar="ID",
+    help="The saved settings to restore. Default: the newest.",
+)
+@click.option("--snapshot", type=int, hidden=True)
 @click.option(
     "--restore",
     type=click.Choice([one.value for one in Restore]),
-    help="What the node gets back from its snapshot. Default: everything.",
+    help="What the node gets back from its saved settings. Default: everything.",
 )
 @untested_option
 @click.option("--force", is_flag=True, help="Start although checks are blocked, if they can be overridden.")
-@click.option("--dry-run", is_flag=True, help="Only show the checks, the cards and the fate of each guest.")
+@click.option("--dry-run", is_flag=True, help="Only show the checks, and what would happen.")
+@verbose_option
 @password_option
 @wait_option
 @yes_option
@@ -86,16 +96,17 @@ def replace(
     host: str,
     force: bool,
     dry_run: bool,
+    verbose: bool,
     password: str | None,
     waits: bool,
     yes: bool,
     output: str,
     **options: object,
 ) -> None:
-    """Replace a dead node with a new disk or another machine.
+    """Bring a dead node back on a new disk or machine.
 
-    It comes back with its name, address, node ID and the settings of its last snapshot. The cluster gets a
-    new corosync key, so that the old system stays out. If no node is left, it also gets the cluster's saved
+    It comes back with its name, address, node ID and its newest saved settings. The cluster gets a new
+    corosync key, so that the old system stays out. If no node is left, it also gets the cluster's saved
     configuration.
     """
     path = f"/api/hosts/{client.host(host)['id']}/replace"
@@ -104,17 +115,21 @@ def replace(
     if not dry_run and not yes and sys.stdin.isatty() and (answers := _ask(report, body)):
         body |= answers
         report = client.post(path, body, dry_run="true")
+    is_blocked = report["verdict"] == "blocked" and not (force and report["overridable"])
     if dry_run and output == "json":
         print_json(report)
-    else:
+    elif dry_run or is_blocked:
         _print_plan(report, err=not dry_run)
     listed = {one["vmid"] for one in report["guests"]}
     if listed and (typos := sorted(set(body.get("restore_guests", ())) - listed)):
         raise WrongUse(f"{report['hostname']} has no guest {typos[0]}")
-    if report["verdict"] == "blocked" and not (force and report["overridable"]):
+    if is_blocked:
         advice = " To replace it anyway, use --force." if report["overridable"] else ""
         raise Blocked(report["message"] + advice, report["checks"])
-    print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
+    print_findings([report], verbose)
+    print_summary(
+        {"Replace": [_what_happens(report)], **losses([report]), **({} if dry_run else _plan(report))}
+    )
     if dry_run:
         click.echo(report["message"], err=True)
         return
@@ -145,8 +160,17 @@ def _ask(report: Json, body: Json) -> Json:
     }
 
 
-def _print_plan(report: Json, *, err: bool) -> None:
-    cards = [f"{one['name']} (was {one['old_mac']}): {one['mac'] or 'no card'}" for one in report["cards"]]
+def _what_happens(report: Json) -> str:
+    if report["snapshot"] is None:
+        return f"{report['hostname']} is installed again, without saved settings."
+    saved = f"the saved settings {report['snapshot']} from {age(report['snapshot_at'])}"
+    return f"{report['hostname']} is installed again, with {saved}."
+
+
+def _plan(report: Json) -> dict[str, list[str]]:
+    cards = [
+        f"{one['name']} (was {one['old_mac']}): {one['mac'] or 'no network card'}" for one in report["cards"]
+    ]
     fates = [
         f"{one['vmid']} {one['name']}".rstrip()
         + f": {one['message']}"
@@ -154,10 +178,11 @@ def _print_plan(report: Json, *, err: bool) -> None:
         for one in report["guests"]
     ]
     disks = list(report["new_disks"].values())
-    for title, lines in (("Network cards", cards), ("Disks of the new machine", disks), ("Guests", fates)):
+    return {"Network cards": cards, "Its disks": disks, "Guests": fates}
+
+
+def _print_plan(report: Json, *, err: bool) -> None:
+    for title, lines in _plan(report).items():
         if lines:
             click.secho(f"{title}:", bold=True, err=err)
             click.echo("\n".join(f"  {line}" for line in lines), err=err)
-
-
-COMMANDS = (replace, guests)

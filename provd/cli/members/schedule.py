@@ -3,8 +3,8 @@
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.members.updates import guests_option, no_restart_option, shut_down_option
-from provd.cli.output import minute, output_option, print_fields, print_json
+from provd.cli.members.updates import no_restart_option, shut_down_option
+from provd.cli.output import guests_option, minute, output_option, print_fields, print_json
 
 PATH = "/api/cluster/update/schedule"
 WEEKDAYS = ("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday")
@@ -50,7 +50,7 @@ def set_schedule(client: Client, /, no_restart: bool, output: str, **chosen: obj
 def off(client: Client, output: str) -> None:
     """Turn scheduled updates off.
 
-    A run that has started continues: `provd cluster renewal end` ends it.
+    A run that has started continues: `provd cluster rollout end` ends it.
     """
     client.request("DELETE", PATH)
     print_schedule(client.get(PATH), output)

@@ -1,4 +1,4 @@
-"""The command for the snapshots of a host."""
+"""The command for the saved settings of a host."""
 
 import click
 
@@ -7,13 +7,13 @@ from provd.cli.output import age, host_argument, minute, output_option, print_js
 from provd.domain.text.wording import listed
 
 
-@click.command()
+@click.command("saved-settings")
 @host_argument
-@click.option("--take", is_flag=True, help="Take one now. It is stored if it differs from the last one.")
+@click.option("--take", is_flag=True, help="Save them now. They are stored if they have changed.")
 @output_option
 @click.pass_obj
 def snapshots(client: Client, host: str, take: bool, output: str) -> None:
-    """List the snapshots of a node's settings."""
+    """List the saved settings of a node, or save them now."""
     path = f"/api/hosts/{client.host(host)['id']}/snapshots"
     found = client.post(path, {}) if take else client.get(path)
     if output == "json":
@@ -27,16 +27,16 @@ def snapshots(client: Client, host: str, take: bool, output: str) -> None:
         )
         for one in found["snapshots"]
     ]
-    print_table(("id", "taken", "changes"), rows, none="There is no snapshot yet.")
+    print_table(("id", "saved", "changes"), rows, none="There are no saved settings yet.")
     for one in found["snapshots"]:
         if one["lost"]:
             lost = listed(one["lost"])
-            click.echo(f"Warning: snapshot {one['id']} has lost essential files: {lost}", err=True)
+            click.echo(f"Warning: the saved settings {one['id']} have lost essential files: {lost}", err=True)
         if one["damaged"]:
-            click.echo(f"Warning: snapshot {one['id']} is damaged.", err=True)
+            click.echo(f"Warning: the saved settings {one['id']} are damaged.", err=True)
     if found["checked_at"]:
         click.echo(f"Last compared with the host {age(found['checked_at'])}.", err=True)
     if found["error"]:
         click.echo(f"The last attempt failed: {found['error']}", err=True)
     if found["paused"]:
-        click.echo(f"provd takes none now: {found['paused']}", err=True)
+        click.echo(f"provd saves none now: {found['paused']}", err=True)

@@ -7,10 +7,12 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.cluster import print_renewal
 from provd.cli.errors import Blocked
+from provd.cli.members.confirmation import print_findings, print_summary, verbose_option
 from provd.cli.operations import finish
 from provd.cli.output import (
     complete_host,
     confirm,
+    guests_option,
     host_argument,
     minute,
     output_option,
@@ -20,12 +22,12 @@ from provd.cli.output import (
     wait_option,
     yes_option,
 )
+from provd.cli.tree.either_order import WordOrHost, word_and_host
 
-guests_option = click.option(
-    "--restart-guests", is_flag=True, help="Guests that cannot migrate live may restart."
-)
+MODES = ("on", "off")
+
 shut_down_option = click.option(
-    "--shut-down-guests", is_flag=True, help="Guests that cannot move may be shut down, and start again."
+    "--shut-down-guests", is_flag=True, help="Guests that cannot migrate may be shut down, and start again."
 )
 no_restart_option = click.option("--no-restart", is_flag=True, help="Only install, also if a restart is due.")
 dry_run_option = click.option("--dry-run", is_flag=True, help="Only run the checks.")
@@ -37,6 +39,7 @@ dry_run_option = click.option("--dry-run", is_flag=True, help="Only run the chec
 @shut_down_option
 @no_restart_option
 @dry_run_option
+@verbose_option
 @wait_option
 @yes_option
 @output_option
@@ -48,16 +51,17 @@ def update_host(
     shut_down_guests: bool,
     no_restart: bool,
     dry_run: bool,
+    verbose: bool,
     waits: bool,
     yes: bool,
     output: str,
 ) -> None:
     """Install the updates of a node.
 
-    If they need a restart, its guests move to other nodes, and back afterwards.
+    If they need a restart, its guests migrate to other nodes, and back afterwards.
     """
     request = {**_guests(restart_guests, shut_down_guests), "restart_hosts": not no_restart}
-    if started := _start_host(client, "update", host, request, dry_run, yes, output):
+    if started := _start_host(client, "update", host, request, dry_run, verbose, yes, output):
         finish(client, started, waits, output)
 
 
@@ -66,6 +70,7 @@ def update_host(
 @guests_option
 @shut_down_option
 @dry_run_option
+@verbose_option
 @wait_option
 @yes_option
 @output_option
@@ -76,16 +81,17 @@ def restart_host(
     restart_guests: bool,
     shut_down_guests: bool,
     dry_run: bool,
+    verbose: bool,
     waits: bool,
     yes: bool,
     output: str,
 ) -> None:
     """Restart a node, and verify it.
 
-    Its guests move to other nodes, and back afterwards.
+    Its guests migrate to other nodes, and back afterwards.
     """
     request = _guests(restart_guests, shut_down_guests)
-    if started := _start_host(client, "restart", host, request, dry_run, yes, output):
+    if started := _start_host(client, "restart", host, request, dry_run, verbose, yes, output):
         finish(client, started, waits, output)
 
 
@@ -95,14 +101,14 @@ def _guests(restart_guests: bool, shut_down_guests: bool) -> Json:
 
 
 def _start_host(
-    client: Client, verb: str, host: str, request: Json, dry_run: bool, yes: bool, output: str
+    client: Client, verb: str, host: str, request: Json, dry_run: bool, verbose: bool, yes: bool, output: str
 ) -> Json | None:
     """Returns the operation, unless it is a dry run."""
     path = f"/api/hosts/{client.host(host)['id']}/{verb}"
     report = client.post(path, request, dry_run="true")
     if dry_run and output == "json":
         print_json(report)
-    show_checks([report])
+    show_plan(verb, [report], verbose)
     if dry_run:
         return None
     confirm(f"{verb.capitalize()} {report['hostname']}?", yes)
@@ -117,6 +123,7 @@ def _start_host(
 @no_restart_option
 @click.option("--between", "window", metavar="22:00-06:00", help="Start updates only between these times.")
 @dry_run_option
+@verbose_option
 @yes_option
 @output_option
 @click.pass_obj
@@ -128,15 +135,16 @@ def update_cluster(
     no_restart: bool,
     window: str | None,
     dry_run: bool,
+    verbose: bool,
     yes: bool,
     output: str,
 ) -> None:
-    """Update HOSTS one at a time. Default: all nodes.
+    """Install updates, one node at a time.
 
-    `provd cluster renewal` shows the progress, and pauses, resumes or ends it.
+    With HOSTS, only on those. `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
     """
     request = {**_guests(restart_guests, shut_down_guests), "restart_hosts": not no_restart, "window": window}
-    _start_cluster(client, "update", hosts, request, dry_run, yes, output)
+    _start_cluster(client, "update", hosts, request, dry_run, verbose, yes, output)
 
 
 @click.command("restart")
@@ -145,6 +153,7 @@ def update_cluster(
 @shut_down_option
 @click.option("--between", "window", metavar="22:00-06:00", help="Start restarts only between these times.")
 @dry_run_option
+@verbose_option
 @yes_option
 @output_option
 @click.pass_obj
@@ -155,29 +164,37 @@ def restart_cluster(
     shut_down_guests: bool,
     window: str | None,
     dry_run: bool,
+    verbose: bool,
     yes: bool,
     output: str,
 ) -> None:
-    """Restart HOSTS one at a time. Default: all nodes.
+    """Restart all nodes, one at a time.
 
-    `provd cluster renewal` shows the progress, and pauses, resumes or ends it.
+    With HOSTS, only those. `provd cluster rollout` shows the progress, and pauses, resumes or ends it.
     """
     request = {**_guests(restart_guests, shut_down_guests), "window": window}
-    _start_cluster(client, "restart", hosts, request, dry_run, yes, output)
+    _start_cluster(client, "restart", hosts, request, dry_run, verbose, yes, output)
 
 
 def _start_cluster(
-    client: Client, verb: str, hosts: Sequence[str], choices: Json, dry_run: bool, yes: bool, output: str
+    client: Client,
+    verb: str,
+    hosts: Sequence[str],
+    choices: Json,
+    dry_run: bool,
+    verbose: bool,
+    yes: bool,
+    output: str,
 ) -> None:
     path, request = f"/api/cluster/{verb}", {"hosts": [client.host(one)["id"] for one in hosts] or None}
     reports = client.post(path, request | choices, dry_run="true")["hosts"]
     if dry_run and output == "json":
         print_json(reports)
-    show_checks(reports)
+    show_plan(verb, reports, verbose)
     if not dry_run:
         confirm(f"{verb.capitalize()} {', '.join(one['hostname'] for one in reports)}, in this order?", yes)
         print_renewal(client.post(path, request | choices), output)
-        click.echo("To see the progress: provd cluster renewal", err=True)
+        click.echo("To see the progress: provd cluster rollout", err=True)
 
 
 @click.command()
@@ -185,7 +202,7 @@ def _start_cluster(
 @output_option
 @click.pass_obj
 def updates(client: Client, refresh: bool, output: str) -> None:
-    """List pending updates and due restarts."""
+    """List pending updates and due restarts. Installs nothing."""
     found = (client.post if refresh else client.get)("/api/cluster/updates")["hosts"]
     if output == "json":
         print_json(found)
@@ -209,7 +226,7 @@ def updates(client: Client, refresh: bool, output: str) -> None:
 
 @click.command()
 @host_argument
-@click.argument("mode", type=click.Choice(["on", "off"]))
+@click.argument("mode", type=WordOrHost(MODES))
 @guests_option
 @wait_option
 @yes_option
@@ -218,29 +235,33 @@ def updates(client: Client, refresh: bool, output: str) -> None:
 def maintenance(
     client: Client, host: str, mode: str, restart_guests: bool, waits: bool, yes: bool, output: str
 ) -> None:
-    """Empty a node, or bring its guests back.
+    """Migrate the guests off a node, or back.
 
     After `on` has ended, you can shut the node down. Start it again before `off`.
     """
+    mode, host = word_and_host(MODES, mode, host)
     path = f"/api/hosts/{client.host(host)['id']}/maintenance"
     if mode == "off":
         finish(client, client.request("DELETE", path), waits, output)
         return
     request = {"restart_guests": restart_guests}
     report = client.post(path, request, dry_run="true")
-    show_checks([report], with_updates=False)
+    _raise_if_blocked([report])
+    print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
     if any(check["name"] == "quorum" and check["result"] != "ok" for check in report["checks"]):
         confirm(f"Empty {report['hostname']} anyway?", yes)
     finish(client, client.post(path, request), waits, output)
 
 
-def show_checks(reports: Sequence[Json], *, with_updates: bool = True) -> None:
+def show_plan(verb: str, reports: Sequence[Json], verbose: bool) -> None:
     """Raises `Blocked`."""
+    _raise_if_blocked(reports)
+    print_findings(reports, verbose)
+    nodes = [f"{one['hostname']}: {(one.get('outlook') or one['pending'])['summary']}" for one in reports]
+    print_summary({verb.capitalize(): nodes, "Lost": ["Nothing. No disk is erased."]})
+
+
+def _raise_if_blocked(reports: Sequence[Json]) -> None:
     for report in reports:
         if report["verdict"] == "blocked":
             raise Blocked(report["message"], report["checks"])
-    for report in reports:
-        if with_updates:
-            summary = (report.get("outlook") or report["pending"])["summary"]
-            click.echo(f"{report['hostname']}: {summary}", err=True)
-        print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)

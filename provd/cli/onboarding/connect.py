@@ -26,9 +26,10 @@ def connect(
     create_cluster: str | None,
     output: str,
 ) -> None:
-    """Connect the cluster of the node at ADDRESS, and import its nodes.
+    """Connect your cluster, and import its nodes.
 
-    provd logs in as root@pam once, creates its own API token and SSH key, and does not keep the password.
+    ADDRESS is any node. provd logs in as root@pam once, creates its own API token and SSH key, and does not
+    keep the password.
     """
     login = ask_login(client, address, fingerprint, password, second_factor)
     try:
@@ -52,7 +53,7 @@ def connect(
         return
     click.echo(
         "With its recovery key, `provd recovery restore` gets it back. Without, its hosts, settings and "
-        "snapshots are lost, and `provd recovery others --remove` removes its access",
+        "saved settings are lost, and `provd recovery others --remove` removes its access",
         err=True,
     )
 
@@ -62,7 +63,10 @@ def connect(
 @yes_option
 @click.pass_obj
 def disconnect(client: Client, force: bool, yes: bool) -> None:
-    """Remove provd's API token and SSH key from the cluster, and forget it. Its nodes keep running."""
+    """Remove provd's access from the cluster, and forget it.
+
+    That removes its API token and SSH key. The nodes keep running.
+    """
     confirm("Remove provd's access from the cluster?", yes)
     left = client.request("DELETE", PATH, force=str(force).lower())["left"]
     click.echo("Disconnected" + ("" if left else ". The cluster no longer accepts token and key"), err=True)
@@ -75,9 +79,9 @@ def disconnect(client: Client, force: bool, yes: bool) -> None:
 @output_option
 @click.pass_obj
 def import_members(client: Client, server_type: str | None, output: str) -> None:
-    """Make the nodes of the cluster ready hosts. Nothing is changed on them.
+    """Register the nodes that are not hosts yet.
 
-    The exit code is 3 if one could not be imported.
+    Nothing is changed on them. The exit code is 3 if one could not be imported.
     """
     imported = client.post("/api/cluster/import", {"server_type": server_type})
     print_members(imported, output)
@@ -93,4 +97,4 @@ def print_members(imported: Json, output: str) -> None:
         (one["name"], one["host_id"] or f"not imported: {one['problem'] or 'an operation is changing it'}")
         for one in imported["members"]
     ]
-    print_table(("member", "host"), rows, none=f"No node was imported yet: {imported['problem']}")
+    print_table(("node", "host"), rows, none=f"No node was imported yet: {imported['problem']}")

@@ -33,7 +33,7 @@ from provd.domain.text.wording import size
 @output_option
 @click.pass_obj
 def inspect(client: Client, host: str, server_type: str | None, show: bool, output: str) -> None:
-    """Read the hardware and disks of a machine. Nothing is erased.
+    """Read the disks of a new machine. Erases nothing.
 
     HOST can be the MAC address of a discovered machine, which is registered then. Boot the machine from the
     network while this command waits. Afterwards, `provd host install` installs it.
@@ -120,7 +120,10 @@ def install(
     yes: bool,
     output: str,
 ) -> None:
-    """Confirm an inspected machine, install it, and add it to the cluster. Erases the disks."""
+    """Erase an inspected machine, and install it as a node.
+
+    This confirms the machine as yours, and adds it to the cluster.
+    """
     host_id = client.host(host)["id"]
     found = client.get(f"/api/hosts/{host_id}/inspection")
     disks = _choose(found, keys)

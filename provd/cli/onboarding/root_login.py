@@ -10,6 +10,7 @@ from provd.cli.errors import WrongUse
 from provd.cli.output import Command, password_option
 
 PATH = "/api/cluster/connection"
+CORRECTIONS = 3
 
 
 def login_options(command: Command) -> Command:
@@ -50,14 +51,21 @@ def ask_login(
 
 
 def with_login(login: Json, send: Callable[[], Json]) -> Json:
-    """Send a request that has `login`. If it needs a second factor, ask for one and send it again."""
+    """Send a request that has `login`. On a terminal, correct the login and send it again."""
     try:
-        return send()
-    except WrongUse as exc:
-        is_missing = [one["path"] for one in exc.errors] == [["second_factor"]]
-        if not sys.stdin.isatty() or login.get("second_factor") or not is_missing:
-            raise
-        login["second_factor"] = click.prompt(exc.message, err=True)
+        for _ in range(CORRECTIONS if sys.stdin.isatty() else 0):
+            try:
+                return send()
+            except WrongUse as exc:
+                if exc.field == "password":
+                    click.echo(exc.message, err=True)
+                    login["password"] = click.prompt("Password of root@pam", hide_input=True, err=True)
+                elif [one["path"] for one in exc.errors] == [["second_factor"]] and not login.get(
+                    "second_factor"
+                ):
+                    login["second_factor"] = click.prompt(exc.message, err=True)
+                else:
+                    raise
         return send()
     finally:
         login.pop("second_factor", None)  # A code works only once.

@@ -38,7 +38,7 @@ def selftest(
     output: str,
     **choices: str | int | None,
 ) -> None:
-    """Test the installation in a throwaway virtual machine.
+    """Run a test installation in a throwaway virtual machine.
 
     The machine gets the firmware mode and the disk layout of HOST, by default of the first node. provd
     installs it over your network, compares the result, and destroys it. HOST is not changed.

@@ -1,0 +1,1 @@
+"""How the commands are found, and how `--help` lists them."""

@@ -1,0 +1,137 @@
+"""The help of `provd`, `provd host` and `provd cluster`, which list their commands by job."""
+
+from collections.abc import Mapping, Sequence
+from typing import Any, NamedTuple
+
+import click
+
+
+class Job(NamedTuple):
+    title: str
+    example: str
+    lines: Mapping[str, str]
+    """What each command does. `host list, show` stands for `host list` and `host show`."""
+
+
+MAP = (
+    Job(
+        "Look",
+        "provd cluster status",
+        {
+            "status": "What needs you now, and the next step",
+            "cluster status": "Quorum, and each node's health, guests and updates",
+            "host list, show": "The registered hosts and their states",
+            "operation": "Follow, cancel or resume a running job",
+            "cluster check": "Test provd's access to the nodes, and their setup",
+            "doctor": "Find out why network boot does not work",
+        },
+    ),
+    Job(
+        "Set up",
+        "provd cluster connect 192.168.1.11",
+        {
+            "setup": "Install provd as a service on this machine",
+            "sign-in": "Print a link that opens the dashboard",
+            "cluster connect": "Connect your cluster, and import its nodes",
+            "settings": "Network boot, root password and other settings",
+            "image": "Download or import the Proxmox installer",
+        },
+    ),
+    Job(
+        "Install",
+        "provd host install pve4 --wait",
+        {
+            "machine": "New machines that have booted from the network",
+            "host inspect": "Read the disks of a new machine",
+            "host install": "Install that machine, and add it to the cluster",
+            "cluster create": "Install several hosts as a new cluster",
+            "selftest": "Run a test installation in a virtual machine",
+            "preflight": "Check whether one host can be rebuilt",
+            "host rebuild": "Erase a host, and install it again",
+            "cluster rebuild": "Erase and install all nodes, one at a time",
+        },
+    ),
+    Job(
+        "Update",
+        "provd cluster update --restart-guests",
+        {
+            "cluster update": "Install updates, one node at a time",
+            "cluster rollout": "Follow, pause or end an update or rebuild",
+            "cluster schedule": "Update every week or month",
+            "host update, restart": "Update or restart one node",
+            "host maintenance": "Migrate the guests off a node, or back",
+        },
+    ),
+    Job(
+        "Recover",
+        "provd host files pve1 /etc/hosts --download",
+        {
+            "host replace": "Bring a dead node back on a new disk or machine",
+            "host guests": "Start or restore the guests of a dead node",
+            "host files": "Get a saved file back, or see what changed in it",
+            "host repair": "Repeat the unfinished steps of an operation",
+            "recovery": "Keep copies of provd on the nodes, or restore one",
+            "backup, restore": "Save provd's database to a file, or load it",
+        },
+    ),
+    Job(
+        "Administer",
+        "provd token create grafana --role view",
+        {
+            "token, session": "API tokens, and browsers that are signed in",
+            "login, logout": "Use these commands from another machine",
+            "export, apply": "Keep the definitions of all hosts in a file",
+            "check-config": "Find mistakes in the configuration files",
+            "report": "Write a fault report without secrets",
+            "serve": "Run the daemon in the foreground",
+            "completion, man-page": "Print the shell completion or the man page",
+        },
+    ),
+)
+
+HOST_JOBS = {
+    "Look": ("list", "show", "hardware"),
+    "Set up": ("register", "edit", "adopt", "apply-profile"),
+    "Install": ("inspect", "install", "rebuild", "retry", "cancel"),
+    "Update": ("update", "restart", "maintenance"),
+    "Recover": ("replace", "guests", "files", "saved-settings", "unfinished", "repair"),
+    "Administer": ("power", "boot-once", "trust-bmc", "protect", "unprotect", "erase", "remove"),
+}
+
+CLUSTER_JOBS = {
+    "Look": ("status", "check"),
+    "Set up": ("connect", "import"),
+    "Install": ("create", "rebuild"),
+    "Update": ("updates", "update", "restart", "rollout", "schedule"),
+    "Administer": ("forget", "disconnect"),
+}
+
+
+def write_sections(formatter: click.HelpFormatter, sections: Mapping[str, Mapping[str, str]]) -> None:
+    """The lines of all sections begin in one column."""
+    width = max(len(name) for lines in sections.values() for name in lines)
+    for title, lines in sections.items():
+        formatter.write_paragraph()
+        formatter.write(f"{title}\n")
+        with formatter.indentation():
+            formatter.write_dl([(name.ljust(width), line) for name, line in lines.items()])
+
+
+class Map(click.Group):
+    """Its help imports no command."""
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        write_sections(formatter, {f"{job.title}, for example: {job.example}": job.lines for job in MAP})
+
+
+class ByJob(click.Group):
+    def __init__(self, *arguments: Any, jobs: Mapping[str, Sequence[str]], **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self.jobs = jobs
+
+    def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
+        sections = {
+            f"{title}:": {name: self.commands[name].get_short_help_str() for name in names}
+            for title, names in self.jobs.items()
+        }
+        write_sections(formatter, sections)

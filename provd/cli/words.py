@@ -1,0 +1,45 @@
+"""States, kinds and health as people read them. JSON has the names of the API."""
+
+import click
+
+from provd.cli.client import Json
+from provd.cli.output import age
+from provd.domain.text.labels import state_words
+
+STATE_COLOURS = {"ready": "green", "failed": "red", "registered": None}
+
+
+def named_state(state: str) -> str:
+    """Like `waiting for boot (pxe_ready)`."""
+    return state if state_words(state) == state else f"{state_words(state)} ({state})"
+
+
+def styled_state(state: str) -> str:
+    return click.style(named_state(state), fg=STATE_COLOURS.get(state, "cyan"))
+
+
+def styled_health(node: Json | None) -> str:
+    """Like `offline for 5 min`. Empty for a host that is no node of the cluster."""
+    if node is None:
+        return ""
+    lasts = f" for {age(node['since']).removesuffix(' ago')}" if node["since"] else ""
+    colour = "red" if node["needs_attention"] else "green" if node["status"] == "well" else "blue"
+    return click.style(f"{state_words(node['status'])}{lasts}", fg=colour)
+
+
+def attention_word(host: Json) -> str:
+    node = host.get("health")
+    if host["attention"] == "leftovers":
+        return "unfinished steps"
+    return str(host["attention"] or (node["status"] if node and node["needs_attention"] else ""))
+
+
+def kind_of(operation: Json) -> str:
+    from provd.domain.operations import kind_words  # Most commands start faster without it.
+
+    return kind_words(operation["kind"])
+
+
+def title_of(operation: Json) -> str:
+    """Like `rebuild 17 of pve1`."""
+    return f"{kind_of(operation)} {operation['id']} of {operation['hostname']}"
