@@ -1,6 +1,7 @@
 """deploy/install.sh, run into a folder: no root, no network, nothing outside."""
 
 import os
+import pty
 import subprocess
 import sys
 import sysconfig
@@ -13,9 +14,12 @@ EXAMPLE = CHECKOUT / "deploy/examples/provisioning.yaml"
 SCRIPT = CHECKOUT / "deploy" / "install.sh"
 
 
-def install(*arguments: str, cwd: str | Path = "/") -> subprocess.CompletedProcess[str]:
+def install(
+    *arguments: str, cwd: str | Path = "/", stdin: int = subprocess.DEVNULL
+) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         ["sh", str(SCRIPT), *arguments],
+        stdin=stdin,
         capture_output=True,
         text=True,
         check=False,
@@ -90,6 +94,16 @@ def test_an_update_keeps_the_configuration_and_replaces_the_program(root: Path) 
     assert {path.name for path in (root / "opt/provd").iterdir()} == {str(new - 1), str(new), "current"}
     assert not (root / "opt/provd/current/lib/provd/removed_long_ago.py").exists()
     unit.unlink()
+
+
+@pytest.mark.parametrize(("typed", "is_kept"), [(b"\n", True), (b"y\n", False), (None, False)])
+def test_purge_asks_only_on_a_terminal(tmp_path: Path, typed: bytes | None, is_kept: bool) -> None:
+    (state := tmp_path / "var/lib/provd").mkdir(parents=True)
+    keys, terminal = pty.openpty()
+    with open(keys, "wb", buffering=0) as keyboard, open(terminal, "rb"):
+        keyboard.write(typed or b"")
+        result = install("--root", str(tmp_path), "--purge", stdin=terminal if typed else subprocess.DEVNULL)
+    assert (state.exists(), result.returncode) == (is_kept, int(is_kept)), result.stderr
 
 
 def test_an_unknown_option_is_refused(tmp_path: Path) -> None:

@@ -62,6 +62,7 @@ SOURCES = {
     "cluster schedule": "members.schedule:schedule",
     "settings": "onboarding.settings:settings",
     "doctor": "doctor:doctor",
+    "manual": "manual:manual",
     "report": "doctor:report",
     "login": "login:login",
     "logout": "login:logout",

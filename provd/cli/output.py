@@ -42,7 +42,7 @@ def complete_host(context: click.Context, _: click.Parameter, start: str) -> lis
 
 
 def output_option(command: Command) -> Command:
-    """Also accepts `--json`, for scripts written for provd 0.1."""
+    """With the hidden flag of provd 0.1, for its scripts."""
     json = click.option("--json", "output", flag_value="json", hidden=True)
     choice = click.option(
         "-o",

@@ -108,7 +108,7 @@ class CheckView(TypedDict):
 
 
 def check_view(check: Check) -> CheckView:
-    """As the API, `--json` and the pages show it."""
+    """As the API, the commands and the pages show it."""
     return {
         "name": check.name,
         "result": check.result,

@@ -535,7 +535,12 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("ha", seen(DRAINED, ha_services=(HERE,)), WARNING, "vm:101 (started)"),
     ("ha", seen(DRAINED, ha_services=(STOPPED,)), WARNING, "vm:101 (stopped)"),
     ("ha", seen(DRAINED, ha_services=(HERE,), ha_rules=(PINNED,)), FINAL, "gpu"),
-    ("ha", seen(DRAINED, ha_services=(HERE,), ha_rules=(evolve(PINNED, avoids=True),)), WARNING, "migrates 1"),
+    (
+        "ha",
+        seen(DRAINED, ha_services=(HERE,), ha_rules=(evolve(PINNED, avoids=True),)),
+        WARNING,
+        "migrates 1",
+    ),
     (
         "ha",
         seen(DRAINED, ha_services=(HERE,), ha_rules=(evolve(PINNED, nodes=tuple(OTHERS), avoids=True),)),

@@ -6,6 +6,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import WrongUse
+from provd.cli.members.forecast import untested_option
 from provd.cli.operations import finish
 from provd.cli.output import (
     confirm,
@@ -99,6 +100,7 @@ def _discovered(client: Client, text: str) -> Mac | None:
 @click.option("--gateway", metavar="IP")
 @click.option("--dns", metavar="IP")
 @click.option("--new-cluster", metavar="NAME", help="Create a cluster with this host.")
+@untested_option
 @click.option("--force", is_flag=True, help="Start although a check blocks it.")
 @wait_option
 @yes_option
@@ -115,6 +117,7 @@ def install(
     gateway: str | None,
     dns: str | None,
     new_cluster: str | None,
+    accept_untested: tuple[str, ...],
     force: bool,
     waits: bool,
     yes: bool,
@@ -137,6 +140,8 @@ def install(
         "address": {**(found["address"] or {}), **given} or None,
         "new_cluster": new_cluster,
     }
+    if accept_untested:  # An older daemon refuses the field.
+        request["accept_untested"] = list(accept_untested)
     if force:
         request["force"] = request["hostname"].lower()
     report = client.post(f"/api/hosts/{host_id}/install", request, dry_run="true")

@@ -24,6 +24,7 @@ MAP = (
             "operation": "Follow, cancel or resume a running job",
             "cluster check": "Test provd's access to the nodes, and their setup",
             "doctor": "Find out why network boot does not work",
+            "manual": "Read the manual",
         },
     ),
     Job(

@@ -265,7 +265,7 @@ class SnapshotView(TypedDict):
 
 
 def snapshot_view(snapshot: ClusterSnapshot | None, remembered: Sequence[RememberedMember]) -> SnapshotView:
-    """For the API and `provd cluster check --json`. Unknown values are None."""
+    """For the API and `provd cluster check -o json`. Unknown values are None."""
     survey = snapshot.survey if snapshot is not None else None
     cluster = survey.cluster if survey is not None else None
     return {

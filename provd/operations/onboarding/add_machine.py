@@ -12,6 +12,7 @@ from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, NewActivity
 from provd.domain.checks import Check, Result
 from provd.domain.cluster.cluster import parse_cluster_name
+from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Conflict, Invalid, NotFound, ProvdError
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, OperationId, StaticAddress, parse_hostname
 from provd.domain.installation.install_plan import parse_filesystem, parse_raid
@@ -59,6 +60,8 @@ class InstallRequest:
     """The name of a cluster that the host creates, if provd has none."""
     force: str | None = None
     """The new name, typed to continue although a check blocks the rebuild. Not for a new cluster."""
+    accept_untested: tuple[Untested, ...] = ()
+    """Your consent to the parts that were not tested on real systems, as for a rebuild."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -122,6 +125,7 @@ class MachineAdder:
         inspection = self.fleet.store.read(lambda db: _shown(db, host, request.inspection))
         _check_disks(inspection, request.disks)
         facts = await self.rebuilds.preflight.collect(host_id, options=self._options(host, request))
+        facts = evolve(facts, accept_untested=request.accept_untested)
         checks = [
             evolve(one, advice=one.advice.replace(CHOOSE, "Choose another file system, or other disks."))
             for one in run_checks(facts).checks
@@ -149,7 +153,8 @@ class MachineAdder:
         host, identity = await self.fleet.change(lambda change: self._prepare(change, host_id, request, by))
         try:
             if request.new_cluster is None:
-                return await self.rebuilds.start(host_id, RebuildRequest(force=request.force), by)
+                wanted = RebuildRequest(force=request.force, accept_untested=request.accept_untested)
+                return await self.rebuilds.start(host_id, wanted, by)
             return (await self.creator.start(ClusterRequest(name=request.new_cluster, hosts=(host_id,)), by))[
                 0
             ]

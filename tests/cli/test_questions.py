@@ -1,0 +1,71 @@
+"""What commands print before they ask, and what they ask again."""
+
+import sys
+
+import click
+import pytest
+
+from provd.cli.client import Json
+from provd.cli.errors import WrongUse
+from provd.cli.members.confirmation import losses, print_findings
+from provd.cli.onboarding.root_login import with_login
+
+
+def report(hostname: str, size: str, *lost: str) -> Json:
+    checks = [
+        ("image", "ok", False, "It passed."),
+        ("rules", "warning", True, "A mere note."),
+        ("guests", "warning", True, f"A guest of {hostname} restarts."),
+        ("settings", "warning", False, "A warning."),
+        ("backups", "blocked", False, "An overridden block."),
+    ]
+    items = [{"text": f"Caches ({size})", "usual": True}, *({"text": text, "usual": False} for text in lost)]
+    return {
+        "hostname": hostname,
+        "checks": [
+            {"name": name, "result": result, "note": note, "message": message, "evidence": "", "advice": ""}
+            for name, result, note, message in checks
+        ],
+        "forecast": {"lost": items},
+    }
+
+
+REPORTS = [report("pve1", "1.5 KiB"), report("pve2", "2 MiB", "Other data (3 GiB): /srv")]
+
+
+def test_counts_only_what_needs_no_attention(capsys: pytest.CaptureFixture[str]) -> None:
+    print_findings(REPORTS, verbose=False)
+    said = capsys.readouterr().err
+    texts = (
+        "It passed",
+        "A mere note",
+        "A warning",
+        "An overridden block",
+        "restarts",
+        "2 checks passed, 2 notes",
+    )
+    assert [said.count(text) for text in texts] == [0, 0, 1, 1, 2, 1]
+    print_findings(REPORTS, verbose=True)
+    assert capsys.readouterr().err.count("A mere note") == 2
+
+
+def test_names_each_loss_once() -> None:
+    assert losses(REPORTS)["Lost"] == ["Caches", "pve2: Other data (3 GiB): /srv"]
+
+
+def test_a_wrong_password_is_asked_again_on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:
+    login, typed = {"password": "typo"}, ["right", "123456"]
+
+    def send() -> Json:
+        if login["password"] != "right":
+            raise WrongUse("Rejected", field="password")
+        if "second_factor" not in login:
+            raise WrongUse("Enter a code", [{"path": ["second_factor"]}], "second_factor")
+        return dict(login)
+
+    monkeypatch.setattr(click, "prompt", lambda *_, **__: typed.pop(0))
+    monkeypatch.setattr(sys.stdin, "isatty", lambda: False)
+    with pytest.raises(WrongUse, match="Rejected"):
+        with_login(login, send)
+    monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
+    assert with_login(login, send) == {"password": "right", "second_factor": "123456"}
