@@ -73,10 +73,8 @@ def pending_words(node: Json) -> str:
 def next_step(client: Client) -> str:
     """Of a new installation."""
     with suppress(Failed):  # An older daemon has no such list.
-        found = client.get("/api/first-steps")
-        for step in () if found["complete"] else found["steps"]:
-            if not step["done"]:
-                return f"{step['title']}: {step['command']}"
+        if step := client.get("/api/first-steps").get("next"):
+            return f"{step['title']}: {step['command']}"
     return ""
 
 
