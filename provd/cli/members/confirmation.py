@@ -67,7 +67,7 @@ def losses(reports: Sequence[Json]) -> dict[str, list[str]]:
                 hosts_of.setdefault(text, {})[report["hostname"]] = None
         return [_of_hosts(text, list(hosts), len(reports)) for text, hosts in hosts_of.items()]
 
-    return {"Changes": lines("changes"), "Archived": lines("archived"), "Lost": lines("lost")}
+    return {"Changes": lines("changes"), "Kept 30 days": lines("archived"), "Lost": lines("lost")}
 
 
 def print_summary(parts: Mapping[str, Iterable[str]]) -> None:

@@ -46,7 +46,7 @@ async def test_an_override_gives_up_only_the_guest_that_cannot_move(tmp_path):
         command = ("host", "rebuild", "pve3", "--drain", "--force")
         question = await provd(*command, config=world.lab.configuration)
         assert "gives up the guests 102 gpu. Continue?" in question.err
-        assert "Is lost:\n  Guests that you give up: 102 gpu" in question.err
+        assert "Lost Guests that you give up: 102 gpu" in " ".join(question.err.split())
         await world.call("POST", path, {"drain": True, "force": "pve3", "give_up": [101]}, expect=409)
         started = await provd(*command, "-y", "-o", "json", config=world.lab.configuration)
         over = await world.until_over(json.loads(started.out))

@@ -94,7 +94,7 @@ async def test_a_renewal_restores_the_member(tmp_path, bridge, adopt):
         choice = ["--restore", "everything"] if adopt else []
         started = await provd("cluster", "renew", *choice, "--yes", config=config)
         assert started.status == 0, started.err
-        assert (CRON_JOB in started.err.partition("Is kept in the archive")[2]) != adopt
+        assert (CRON_JOB in started.err.partition("Kept 30 days")[2]) != adopt
         operation = {"id": (await world.until(host, "installing", "first_boot", "joining"))["operation_id"]}
         over = await world.until_over(operation)
         assert "the new system has all that was to come back" in await world.messages(over)

@@ -43,4 +43,4 @@ async def test_a_repair_brings_back_the_guests_of_a_failed_rebuild(tmp_path):
         assert (await run("repair", "pve3", "--wait")).status == 0
         assert (world.cluster.read().guests, machine.wipes()) == (before, 0)
         assert (await world.host(host))["attention"] is None
-        assert "no leftover" in (await run("repair", "pve3")).err
+        assert "no unfinished step" in (await run("repair", "pve3")).err
