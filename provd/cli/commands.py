@@ -67,6 +67,7 @@ SOURCES = {
     "login": "login:login",
     "logout": "login:logout",
     "sign-in": "access:sign_in",
+    "account": "onboarding.accounts:account",
     "session": "access:session",
     "token": "access:token",
     "recovery": "onboarding.recovery:recovery",

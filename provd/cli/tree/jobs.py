@@ -79,6 +79,7 @@ MAP = (
         "Administer",
         "provd token create grafana --role view",
         {
+            "account": "Proxmox VE accounts that may sign in",
             "token, session": "API tokens, and browsers that are signed in",
             "login, logout": "Use these commands from another machine",
             "export, apply": "Keep the definitions of all hosts in a file",
