@@ -16,7 +16,7 @@ verbose_option = click.option(
     "-v", "--verbose", is_flag=True, help="Show all checks and details before the question."
 )
 
-EFFECTS = {"guests", "disks", "address", "storage", "provd", "way to provd", *Untested}
+EFFECTS = {"guests", "quorum", "restart", "disks", "address", "storage", "provd", "way to provd", *Untested}
 """The notes of these checks name an interruption, a loss or a risk, so they are never only counted."""
 
 
