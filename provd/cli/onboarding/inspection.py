@@ -6,6 +6,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import WrongUse
+from provd.cli.members.forecast import untested_option
 from provd.cli.operations import finish
 from provd.cli.output import (
     confirm,
@@ -33,7 +34,7 @@ from provd.domain.text.wording import size
 @output_option
 @click.pass_obj
 def inspect(client: Client, host: str, server_type: str | None, show: bool, output: str) -> None:
-    """Read the hardware and disks of a machine. Nothing is erased.
+    """Read the disks of a new machine. Erases nothing.
 
     HOST can be the MAC address of a discovered machine, which is registered then. Boot the machine from the
     network while this command waits. Afterwards, `provd host install` installs it.
@@ -99,6 +100,7 @@ def _discovered(client: Client, text: str) -> Mac | None:
 @click.option("--gateway", metavar="IP")
 @click.option("--dns", metavar="IP")
 @click.option("--new-cluster", metavar="NAME", help="Create a cluster with this host.")
+@untested_option
 @click.option("--force", is_flag=True, help="Start although a check blocks it.")
 @wait_option
 @yes_option
@@ -115,12 +117,16 @@ def install(
     gateway: str | None,
     dns: str | None,
     new_cluster: str | None,
+    accept_untested: tuple[str, ...],
     force: bool,
     waits: bool,
     yes: bool,
     output: str,
 ) -> None:
-    """Confirm an inspected machine, install it, and add it to the cluster. Erases the disks."""
+    """Erase an inspected machine, and install it as a node.
+
+    This confirms the machine as yours, and adds it to the cluster.
+    """
     host_id = client.host(host)["id"]
     found = client.get(f"/api/hosts/{host_id}/inspection")
     disks = _choose(found, keys)
@@ -134,6 +140,8 @@ def install(
         "address": {**(found["address"] or {}), **given} or None,
         "new_cluster": new_cluster,
     }
+    if accept_untested:  # An older daemon refuses the field.
+        request["accept_untested"] = list(accept_untested)
     if force:
         request["force"] = request["hostname"].lower()
     report = client.post(f"/api/hosts/{host_id}/install", request, dry_run="true")
