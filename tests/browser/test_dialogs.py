@@ -29,6 +29,9 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
         expect(dialog.get_by_label("Migrate its guests")).to_be_checked()
         expect(dialog.get_by_label("Migrate its guests")).to_be_in_viewport()
         expect(page.locator("#rebuild-plan")).to_contain_text("pve3 leaves the cluster")
+        expect(go).to_be_enabled()
+        dialog.get_by_label("may restart: 100 files").uncheck()
+        expect(page.locator("#verdict")).to_contain_text("Blocked")
         expect(go).to_be_disabled()
         dialog.get_by_label("may restart").check()
         expect(go).to_be_enabled()
@@ -50,7 +53,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
         # A guest that cannot move is given up alone.
         with lab.world.cluster.edit() as state:
             state.guests += [Guest(vmid=101, node="pve3", name="gpu", config={"hostpci0": "0000:01:00"})]
-        dialog.get_by_label("may restart").check()
+        dialog.get_by_role("button", name="Check again").click()
         expect(page.locator("#rebuild-lost label")).to_have_text(["101 gpu"])
         expect(page.locator("#rebuild-confirm")).to_have_attribute("data-given-up", "[101]")
         page.keyboard.press("Escape")

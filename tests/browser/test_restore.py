@@ -21,6 +21,8 @@ def test_the_lists_follow_the_choice(tmp_path, visit):
         back, lost = page.locator("[data-list=comes_back]"), page.locator("[data-list=lost]")
         expect(back).to_contain_text("<b>job")
         expect(lost).to_contain_text("ISO images (2 KiB)")
+        expect(lost).to_be_visible()
+        page.get_by_text("What comes back", exact=True).click()
         page.get_by_label("Restore from the old system").select_option("clean")
         expect(page.locator("[data-list=archived]")).to_contain_text("hook.sh")
         expect(page.get_by_label("Restore from the old system")).to_have_value("clean")

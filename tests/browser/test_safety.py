@@ -70,6 +70,8 @@ def test_the_dialog_can_trust_the_first_machine(lab: Homelab, page: Page) -> Non
     host = lab.register(lab.machine(1), serial=None)
     open_page(page, f"/hosts/{host['id']}")
     page.locator("#open-rebuild").click()
+    expect(page.locator("#rebuild-go")).to_be_enabled()
+    page.get_by_text("Options", exact=True).click()
     trust = page.get_by_label("Trust the first machine")
     expect(trust).not_to_be_checked()
     trust.check()

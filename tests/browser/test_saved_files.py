@@ -22,7 +22,7 @@ def test_files_are_browsed_downloaded_and_compared(tmp_path, visit, screenshots)
         page = visit(lab)
         page.emulate_media(reduced_motion="reduce")
         open_page(page, "/hosts/1")
-        for link in ("Browse the saved files", "archive-1", "opt/", "app/"):
+        for link in ("Browse the saved files", "Archive 1", "opt/", "app/"):
             page.get_by_role("link", name=link, exact=True).click()
         with page.expect_download() as download:
             page.get_by_role("link", name="Download config.yml").click()

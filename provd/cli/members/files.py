@@ -63,7 +63,6 @@ def files(
     else from the newest saved settings. To get a file back:
     provd host files pve1 /opt/app/config.yml --download
     """
-    source, against = _api_name(source), _api_name(against)
     download, diff = download or to is not None, diff or against is not None
     if download and diff:
         raise WrongUse("Choose either a download or a diff")
@@ -94,12 +93,8 @@ def files(
         show(found)
 
 
-def _api_name(name: str | None) -> str | None:
-    """The API calls the source `settings-12` `snapshot-12`."""
-    return name and re.sub(r"^settings\b", "snapshot", name)
-
-
 def _name(source: Json) -> str:
+    """`settings-12` for `snapshot-12`. The API accepts both."""
     return re.sub(r"^snapshot\b", "settings", source["name"])
 
 

@@ -27,7 +27,7 @@ from provd.cli.tree.either_order import WordOrHost, word_and_host
 MODES = ("on", "off")
 
 shut_down_option = click.option(
-    "--shut-down-guests", is_flag=True, help="Guests that cannot migrate may be shut down, and start again."
+    "--shut-down-guests", is_flag=True, help="Guests that cannot migrate at all may be shut down meanwhile."
 )
 no_restart_option = click.option("--no-restart", is_flag=True, help="Only install, also if a restart is due.")
 dry_run_option = click.option("--dry-run", is_flag=True, help="Only run the checks.")
@@ -258,7 +258,7 @@ def show_plan(verb: str, reports: Sequence[Json], verbose: bool) -> None:
     _raise_if_blocked(reports)
     print_findings(reports, verbose)
     nodes = [f"{one['hostname']}: {(one.get('outlook') or one['pending'])['summary']}" for one in reports]
-    print_summary({verb.capitalize(): nodes, "Lost": ["Nothing. No disk is erased."]})
+    print_summary({verb.capitalize(): nodes, "Lost": ["No disk is erased."]})
 
 
 def _raise_if_blocked(reports: Sequence[Json]) -> None:

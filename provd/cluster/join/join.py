@@ -179,7 +179,7 @@ class ClusterJoin:
         name = entry.name if (entry := cluster.node(hostname)) is not None else hostname
         compare = partial(self._admin.compare_certificate, name, address, context.password)
         await wait_for_certificate(hostname, compare, partial(context.report, Event.JOIN_CERTIFICATE))
-        await context.report(Event.JOIN_VERIFIED, f"an existing node confirmed {hostname} as a node")
+        await context.report(Event.JOIN_VERIFIED, f"another node confirmed that {hostname} is in the cluster")
 
     # --- after a failure ---
 

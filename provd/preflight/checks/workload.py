@@ -29,7 +29,7 @@ def maintenance(facts: Facts) -> Check | None:
             "maintenance",
             f"{facts.name} is in HA maintenance, and will still be after the rebuild.",
             advice=f"Afterwards, run `ha-manager crm-command node-maintenance disable {facts.name}` on a "
-            "member.",
+            "node.",
         )
     others = listed(sorted(survey.ha_maintenance)) or "none"
     return ok("maintenance", f"{facts.name} is not in HA maintenance.", f"in maintenance: {others}")

@@ -29,7 +29,7 @@ FilePath = Annotated[str, "Such as `/opt/app/config.yml`, in the form in which i
 Source = Annotated[
     str | None,
     "A name such as `snapshot-12`, or `archive` or `snapshot` for the newest one that has the path. "
-    "Default: the newest archive that has it, else the newest snapshot.",
+    "Default: the newest archive that has it, else the newest saved settings.",
 ]
 
 

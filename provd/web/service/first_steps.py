@@ -120,7 +120,7 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
     complete = all(is_done for step, is_done in done.items() if step not in OPTIONAL)
     choice = parts.store.read_cached(guide.chosen)
     shown = () if complete else _shown(steps, choice)
-    following = next((one for one in shown if not one["done"]), None)
+    following = next(iter(_waiting(parts, shown, choice, creates=False)), None)
     return {"complete": complete, "guide": choice, "steps": steps, "next": following}
 
 
@@ -128,6 +128,15 @@ def _shown(steps: Sequence[FirstStepView], choice: Guide) -> Sequence[FirstStepV
     if choice is Guide.WITHOUT_NETWORK_BOOT:
         return [one for one in steps if one["step"] is FirstStep.CLUSTER and not one["done"]]
     return steps if choice is Guide.OPEN else ()
+
+
+def _waiting(
+    parts: Parts, shown: Sequence[FirstStepView], choice: Guide, *, creates: bool
+) -> Sequence[FirstStepView]:
+    """Whoever registers a host without a cluster does not want to connect one."""
+    creates = creates or bool(parts.store.read_cached(hosts.everyone))
+    skips = choice is Guide.OPEN and creates and not parts.cluster_access.exists
+    return [one for one in shown if not one["done"] and not (skips and one["step"] is FirstStep.CLUSTER)]
 
 
 def postponed_checks(parts: Parts) -> Sequence[str]:
@@ -162,10 +171,8 @@ def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
     """For `hosts/overview/first-steps.html`. `creates`: the reader wants a new cluster."""
     view, access = first_steps_view(parts), parts.cluster_access
     steps = () if view["complete"] else _shown(view["steps"], view["guide"])
-    waiting = [one["step"] for one in steps if not one["done"]]
+    waiting = [one["step"] for one in _waiting(parts, steps, view["guide"], creates=creates)]
     installs = view["guide"] is Guide.OPEN
-    if installs and (creates or parts.store.read_cached(hosts.everyone)) and not access.exists:
-        waiting = [step for step in waiting if step is not FirstStep.CLUSTER]
     downloads = (job for job in parts.image_jobs.everything() if job.kind is JobKind.DOWNLOAD)
     return {
         "steps": steps,

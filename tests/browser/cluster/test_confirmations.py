@@ -24,7 +24,7 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
         lab.do(lab.world.power_on_member, machine)
         offer_updates(machine.root, KERNEL)
         with lab.world.cluster.edit() as state:
-            state.guests.append(Guest(vmid=101, node="pve3", name="files", kind="lxc"))
+            state.guests.append(Guest(vmid=101, node="pve3", name="files", type="lxc"))
         lab.call("POST", "/api/cluster")
         page = visit(lab, motion="reduce")
         page.set_viewport_size({"width": 1366, "height": 768})

@@ -4,8 +4,9 @@ import pytest
 
 from provd.settings.layers import load_settings
 from provd.store.database import now
+from provd.store.machines import inspections
 from provd.wiring import open_parts
-from web.page_lab import Page, app_of, get, html
+from web.page_lab import Page, app_of, get, html, register
 
 BOOT_CHECKS = {"Network", "Image", "Root password", "Machines"}
 
@@ -53,3 +54,12 @@ async def test_closing_the_guide_hides_no_other_problem(parts):
 
 async def test_an_unknown_choice_is_refused(parts):
     assert (await choose(parts, "never")).status_code == 422
+
+
+async def test_after_an_inspection_the_next_step_is_the_installation(tmp_path, monkeypatch):
+    async with new_installation(tmp_path) as parts:
+        host = await register(parts, "pve4", server_type="default")
+        monkeypatch.setattr(inspections, "open_hosts", lambda db: {host.id})
+        monkeypatch.setattr(inspections, "latest", lambda db, host_id: 1)
+        view = await (await get(parts, "/api/first-steps")).json
+        assert view["steps"][-1]["command"] == "provd host install pve4"

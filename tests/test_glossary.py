@@ -1,0 +1,61 @@
+"""Messages, pages and the manual use the words of the glossary."""
+
+import ast
+import re
+from pathlib import Path
+
+import pytest
+
+ROOT = Path(__file__).parents[1]
+OLD_WORDS = re.compile(
+    r"(?<![\w/.#=-])(members?|leftovers?|renewals?|selftests?|sealing key|boot trail|"
+    r"(?<!zfs )(?<!has )snapshots?(?! on (local|lvm)| with memory))(?![\w/=(-]|\.\w)",
+    re.IGNORECASE,
+)
+AS_IN_PROXMOX = (
+    "update it after the renewal",
+    "the renewal of the API token",
+    "unused disks and snapshots",
+    "in that snapshot may be erased",
+)
+NOT_PROSE = re.compile(r"\b(SELECT|INSERT|UPDATE|DELETE|JOIN)\b|\$\(|\.id = \?|^(host|cluster) \w+$")
+
+
+def old_words(text):
+    text = re.sub(r"`[^`]*`|provd selftest", "", " ".join(text.split()))
+    for phrase in AS_IN_PROXMOX:
+        text = text.replace(phrase, "")
+    return [text[max(0, one.start() - 40) : one.end() + 20] for one in OLD_WORDS.finditer(text)]
+
+
+def messages(file):
+    """Strings of several words, without docstrings."""
+    nodes = list(ast.walk(ast.parse(file.read_text())))
+    docstrings = {node.value for node in nodes if isinstance(node, ast.Expr)}
+    for node in nodes:
+        is_text = isinstance(node, ast.Constant) and isinstance(node.value, str) and node not in docstrings
+        if is_text and " " in node.value and not NOT_PROSE.search(node.value):
+            yield node.value
+
+
+def visible(file):
+    text = re.sub(r"\{#.*?#\}|\{\{.*?\}\}|\{%.*?%\}", "", file.read_text(), flags=re.DOTALL)
+    return [re.sub(r'<code>.*?</code>|<[^>]*>|data-events="[^"]*"', " ", text)]
+
+
+def prose(file):
+    return [re.sub(r"```.*?```|\]\([^)]*\)", "", file.read_text(), flags=re.DOTALL)]
+
+
+@pytest.mark.parametrize(
+    ("pattern", "read"),
+    [("provd/**/*.py", messages), ("provd/**/*.html", visible), ("deploy/docs/*.md", prose), ("*.md", prose)],
+)
+def test_no_text_has_an_old_word(pattern, read):
+    files = [file for file in ROOT.glob(pattern) if file.name != "glossary.md"]
+    assert files
+    assert [(file.name, one) for file in files for text in read(file) for one in old_words(text)] == []
+
+
+def test_finds_old_words():
+    assert len(old_words("The member has a snapshot. Run `provd cluster renewal`, or see /api/members.")) == 2
