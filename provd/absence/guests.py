@@ -166,7 +166,9 @@ def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | No
             )
     if any(one.missing for one in plan.moves):
         return warning("guests", message, evidence, "To avoid that, migrate them yourself first.")
-    return (warning if plan.busy else _as_asked(absence))("guests", message, evidence)
+    if plan.busy:
+        return warning("guests", message, evidence)
+    return evolve(_as_asked(absence)("guests", message, evidence), routine=True)
 
 
 def _as_asked(absence: Absence) -> Callable[[str, str, str], Check]:
@@ -236,4 +238,4 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
                 f"Allow another node in the rule {rule.id}, or stop the service first.",
             )
     message = f"provd first puts {name} into HA maintenance, which migrates {count} to other nodes. {stay}"
-    return _as_asked(absence)("ha", message.rstrip(), evidence)
+    return evolve(_as_asked(absence)("ha", message.rstrip(), evidence), routine=not stay)

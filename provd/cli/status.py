@@ -17,6 +17,8 @@ from provd.cli.output import (
 from provd.cli.words import kind_of, named_state, styled_health
 from provd.domain.text.wording import duration
 
+POSTPONED = "not set up. To add, rebuild or replace a node, see `provd manual add-machine`"
+
 
 @click.command()
 @output_option
@@ -32,12 +34,15 @@ def status(client: Client, output: str) -> None:
     else:
         hosts = ", ".join(f"{count} {named_state(state)}" for state, count in found["hosts"].items() if count)
         attention = found.get("health", {}).get("attention", ())
+        guide = first_steps(client)
+        step = None if any(one["urgent"] for one in attention) else guide.get("next")
         print_fields(
             {
                 "provd": f"{found['version']} at {client.place}",
                 "running for": duration(found["uptime_seconds"]),
                 "hosts": hosts or "none yet",
-                "next step": "" if any(one["urgent"] for one in attention) else next_step(client),
+                "next step": f"{step['title']}: {step['command']}" if step else "",
+                "network boot": POSTPONED if guide.get("postponed") else "",
                 "rollout": described(renewal) if (renewal := found.get("renewal")) else "",
             }
         )
@@ -70,12 +75,11 @@ def pending_words(node: Json) -> str:
     return f"{updates}, with a restart" if node["needs_restart"] else updates
 
 
-def next_step(client: Client) -> str:
-    """Of a new installation."""
+def first_steps(client: Client) -> Json:
     with suppress(Failed):  # An older daemon has no such list.
-        if step := client.get("/api/first-steps").get("next"):
-            return f"{step['title']}: {step['command']}"
-    return ""
+        found: Json = client.get("/api/first-steps")
+        return found
+    return {}
 
 
 def described(renewal: Json) -> str:

@@ -1,19 +1,23 @@
 """What an administrator has to decide after the first start, before provd can install a host."""
 
+from attrs import evolve
+
 from provd.domain.checks import Check, impossible
 
 
 def unconfirmed_network(name: str) -> Check:
-    return impossible(
+    check = impossible(
         name,
         "Network boot is off until an administrator confirms the network.",
         advice="Confirm it on the page Settings, or with `provd settings confirm-network`.",
     )
+    return evolve(check, href="/settings#network")
 
 
 def no_root_password(name: str) -> Check:
-    return impossible(
+    check = impossible(
         name,
         "No root password is set for new hosts.",
         advice="Set one on the page Settings, or with `provd settings root-password`.",
     )
+    return evolve(check, href="/settings#root-password")

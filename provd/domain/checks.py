@@ -39,6 +39,8 @@ class Check:
     """Those that an operator gives up by overriding it."""
     href: str = ""
     """The page of the dashboard on which to follow the advice."""
+    routine: bool = False
+    """A note that only repeats what the operator has asked for. A confirmation folds it."""
 
     @property
     def blocks(self) -> bool:

@@ -85,7 +85,7 @@ class RegularSnapshots:
         if busy := operations.busy(db, host):
             return busy
         if host.state is State.FAILED or snapshots.pinned(db, host.id) is not None:
-            return f"{host.hostname} is not completely restored. Repair it, or dismiss what is left to do"
+            return f"{host.hostname} is not completely restored. Repair it, or dismiss its unfinished steps"
         return ""
 
     async def take(self, host_id: HostId) -> None:

@@ -118,7 +118,7 @@ def _check_cluster(host: Host, lookup: Lookup) -> Check:
             "cluster",
             f"{host.hostname} is in the cluster.",
             advice=f"Press “Remove…” on its page, and type {host.hostname} there to erase its disks too. Or "
-            f"run `provd host remove {host.hostname} --cluster remove --wipe`.",
+            f"run `provd host remove {host.hostname} --cluster remove --erase`.",
         )
     if other is not None and other.result is not Result.OK:
         return evolve(other, name="cluster")

@@ -26,6 +26,8 @@ class PreflightCheckView(CheckView):
     """A rebuild can be started anyway, with the host's name in `force`."""
     note: bool
     """A warning that only informs: there is nothing to do about it."""
+    routine: bool
+    """A note that only repeats what you have asked for."""
     href: str
     """The page of the dashboard that resolves it; empty if there is none."""
 
@@ -80,7 +82,9 @@ class PreflightView(TypedDict):
     given_up: Sequence[GivenUpView]
     """The guests that are given up if you override the blocked checks. The others move, or lose nothing."""
     restarting: Sequence[str]
-    """The guests that must restart to move."""
+    """The guests that must restart to migrate, and need `restart_guests` for that."""
+    interrupted: Sequence[str]
+    """All running guests that restart if they migrate, also the containers of HA."""
     can_move_guests: bool
     drain: bool
     can_drain: bool
@@ -98,7 +102,7 @@ class PreflightView(TypedDict):
 
 def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()) -> PreflightView:
     erases = [] if isinstance(facts.plan, str) else list(facts.plan.disks)
-    selection = facts.disk_selection
+    selection, guests = facts.disk_selection, plan_guests(facts.absence, facts)
     serials = [stable_name(disk, selection.latest.disks) for disk in selection.chosen]
     return {
         "host_id": report.host_id,
@@ -113,9 +117,8 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "member": facts.member is not None,
         "guests": [guest.label for guest in facts.guests],
         "given_up": given_up_view(report),
-        "restarting": [
-            one.guest.label for one in plan_guests(facts.absence, facts).moves if one.way is Way.RESTARTS
-        ],
+        "restarting": [one.guest.label for one in guests.moves if one.way is Way.RESTARTS],
+        "interrupted": [one.label for one in guests.interrupted if one.status != "stopped"],
         "can_move_guests": evolve(facts, drain=True).drains,
         "drain": facts.drain,
         "can_drain": facts.credentials.ssh_key and facts.member is not None,
@@ -143,6 +146,7 @@ def preflight_check_view(check: Check) -> PreflightCheckView:
         **check_view(check),
         "overridable": check.blocks and not check.final,
         "note": check.is_note,
+        "routine": check.is_note and check.routine,
         "href": check.href,
     }
 

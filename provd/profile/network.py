@@ -20,7 +20,7 @@ ATTEMPT_SECONDS = 10.0
 """Time limit for one attempt to reach the host: without a network, it does not refuse connections."""
 
 NETWORK_IN_USE = (
-    "a wrong network could cost the cluster its quorum, and HA would reset nodes: move the HA "
+    "a wrong network could cost the cluster its quorum, and HA would reset nodes: migrate the HA "
     "services of this node away and bring all nodes online, or change the network yourself"
 )
 

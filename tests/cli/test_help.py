@@ -79,6 +79,7 @@ def test_an_alias_is_the_same_command_but_is_not_listed(alias: str, path: str) -
     [
         ("host rebuild", "--drain", "--migrate-guests"),
         ("preflight", "--no-drain", "--no-migrate-guests"),
+        ("host remove", "--wipe", "--erase"),
         ("host replace", "--snapshot=3", "--saved-settings=3"),
     ],
 )

@@ -15,7 +15,7 @@ def report(hostname: str, size: str, *lost: str) -> Json:
     checks = [
         ("image", "ok", False, "It passed."),
         ("rules", "warning", True, "A mere note."),
-        ("guests", "warning", True, f"A guest of {hostname} restarts."),
+        ("boot", "warning", False, f"An old system of {hostname} restarts."),
         ("settings", "warning", False, "A warning."),
         ("backups", "blocked", False, "An overridden block."),
     ]
@@ -23,10 +23,19 @@ def report(hostname: str, size: str, *lost: str) -> Json:
     return {
         "hostname": hostname,
         "checks": [
-            {"name": name, "result": result, "note": note, "message": message, "evidence": "", "advice": ""}
+            {
+                "name": name,
+                "result": result,
+                "routine": note,
+                "message": message,
+                "evidence": "",
+                "advice": "",
+            }
             for name, result, note, message in checks
         ],
         "forecast": {"lost": items},
+        "drain": True,
+        "interrupted": [f"guest of {hostname}"],
     }
 
 
@@ -51,6 +60,7 @@ def test_counts_only_what_needs_no_attention(capsys: pytest.CaptureFixture[str])
 
 def test_names_each_loss_once() -> None:
     assert losses(REPORTS)["Lost"] == ["Caches", "pve2: Other data (3 GiB): /srv"]
+    assert losses(REPORTS)["Restarted"] == ["guest of pve1, guest of pve2"]
 
 
 def test_a_wrong_password_is_asked_again_on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:

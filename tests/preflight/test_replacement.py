@@ -175,3 +175,8 @@ def test_it_names_the_services_that_ha_starts_at_the_join(facts, blocks):
 
 def test_services_that_ha_has_recovered_or_disabled_need_no_warning():
     assert checks.ha(with_service("started", node="pve1")) is checks.ha(with_service("disabled")) is None
+
+
+def test_a_missing_image_is_not_reported_as_a_risk_for_the_disks():
+    facts = dead()
+    assert checks.disks(evolve(facts, newcomer=evolve(facts.newcomer, image=None))) is None

@@ -9,15 +9,11 @@ import click
 from provd.cli.client import Json
 from provd.cli.members.forecast import print_forecast
 from provd.cli.output import WIDEST, folded, print_checks
-from provd.domain.cluster.untested import Untested
 from provd.domain.text.wording import counted
 
 verbose_option = click.option(
     "-v", "--verbose", is_flag=True, help="Show all checks and details before the question."
 )
-
-EFFECTS = {"guests", "quorum", "restart", "disks", "address", "storage", "provd", "way to provd", *Untested}
-"""The notes of these checks name an interruption, a loss or a risk, so they are never only counted."""
 
 
 def print_findings(reports: Sequence[Json], verbose: bool) -> None:
@@ -47,7 +43,7 @@ def print_findings(reports: Sequence[Json], verbose: bool) -> None:
 
 
 def _is_mere_note(check: Json) -> bool:
-    return bool(check.get("note")) and check["name"] not in EFFECTS
+    return bool(check.get("routine"))
 
 
 def _of_hosts(text: str, hosts: Sequence[str], total: int) -> str:
@@ -67,7 +63,13 @@ def losses(reports: Sequence[Json]) -> dict[str, list[str]]:
                 hosts_of.setdefault(text, {})[report["hostname"]] = None
         return [_of_hosts(text, list(hosts), len(reports)) for text, hosts in hosts_of.items()]
 
-    return {"Changes": lines("changes"), "Kept 30 days": lines("archived"), "Lost": lines("lost")}
+    restarts = [name for report in reports if report.get("drain") for name in report.get("interrupted", ())]
+    return {
+        "Restarted": [", ".join(restarts)] if restarts else [],
+        "Changes": lines("changes"),
+        "Kept 30 days": lines("archived"),
+        "Lost": lines("lost"),
+    }
 
 
 def print_summary(parts: Mapping[str, Iterable[str]]) -> None:

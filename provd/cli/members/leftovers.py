@@ -25,7 +25,7 @@ def leftovers(client: Client, host: str, dismiss: str | None, output: str) -> No
         print_json(left)
         return
     rows = [(one["step"], one["message"]) for one in left["leftovers"]]
-    none = left["cannot_repair"] if found["operation_id"] else "Nothing is left to do."
+    none = left["cannot_repair"] if found["operation_id"] else "No step is unfinished."
     print_table(("step", "what is unfinished"), rows, none=none)
     if rows and left.get("in_maintenance"):
         click.echo(

@@ -16,7 +16,8 @@ from provd.cli.wipe import described
     type=click.Choice(["remove", "keep"]),
     help="For cluster nodes. remove: also from the cluster and the inventory. keep: only from provd.",
 )
-@click.option("--wipe", is_flag=True, help="With --cluster remove: also erase its disks.")
+@click.option("--erase", "wipe", is_flag=True, help="With --cluster remove: also erase its disks.")
+@click.option("--wipe", is_flag=True, hidden=True)
 @password_option
 @wait_option
 @yes_option

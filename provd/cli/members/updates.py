@@ -258,7 +258,7 @@ def show_plan(verb: str, reports: Sequence[Json], verbose: bool) -> None:
     _raise_if_blocked(reports)
     print_findings(reports, verbose)
     nodes = [f"{one['hostname']}: {(one.get('outlook') or one['pending'])['summary']}" for one in reports]
-    print_summary({verb.capitalize(): nodes, "Lost": ["No disk is erased."]})
+    print_summary({verb.capitalize(): nodes, "Erased": ["Nothing."]})
 
 
 def _raise_if_blocked(reports: Sequence[Json]) -> None:

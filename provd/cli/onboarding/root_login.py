@@ -18,7 +18,7 @@ def login_options(command: Command) -> Command:
         "--fingerprint", help="SHA-256 of the node's certificate. Default: show it, and ask."
     )
     code = click.option(
-        "--second-factor", metavar="CODE", help="A TOTP code, a recovery key or a Yubico OTP."
+        "--second-factor", metavar="CODE", help="A TOTP code, a recovery key of Proxmox VE, or a Yubico OTP."
     )
     return fingerprint(password_option(code(command)))
 

@@ -15,7 +15,7 @@ from provd.domain.text.secrets import Secret
 
 KINDS = {
     "totp": ("the code of your authenticator app", r"[0-9]{6,8}"),
-    "recovery": ("a recovery key", r"[0-9a-f]{4}(-[0-9a-f]{4}){3}"),
+    "recovery": ("a recovery key of Proxmox VE", r"[0-9a-f]{4}(-[0-9a-f]{4}){3}"),
     "yubico": ("a Yubico OTP", r"[a-z.]{32,64}"),
 }
 """Those that can be typed. WebAuthn only works on the pages of Proxmox VE itself."""

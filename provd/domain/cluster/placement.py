@@ -16,7 +16,7 @@ Refusals = Mapping[tuple[int, str], str]
 
 
 class Way(StrEnum):
-    MOVES = "moves"
+    MOVES = "migrates"
     RESTARTS = "restarts to migrate"
     STAYS = "cannot migrate"
 

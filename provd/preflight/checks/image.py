@@ -1,5 +1,7 @@
 """Whether there is an installer, and a running member can download it."""
 
+from attrs import evolve
+
 from provd.domain.checks import Check, Result, blocked, impossible, ok, unknown, warning
 from provd.images.files import IMPORT_AGAIN
 from provd.preflight.facts import ExternalInstaller, Facts
@@ -10,12 +12,13 @@ def image(facts: Facts) -> Check:
         return impossible("image", facts.comeback.image_problem, advice=IMPORT_AGAIN)
     match facts.image:
         case None:
-            return impossible(
+            missing = impossible(
                 "image",
                 "No installer image yet.",
                 advice=f"Download an ISO of {facts.product.label} on the page Images, or import one with"
                 " `provd image import FILE.iso`.",
             )
+            return evolve(missing, href="/images")
         case ExternalInstaller(url):
             return warning(
                 "image", "The installer comes from another web server. provd did not check its content.", url

@@ -44,7 +44,7 @@ def _of_installer(facts: Facts) -> Forecast:
     if facts.member is not None and facts.host.options.nodeid in (None, facts.member.nodeid):
         found.comes_back.append(Item("node ID and votes"))
     found.changes.append(
-        Item("new SSH keys for the host and for root, empty logs, and provd's root password")
+        Item("new SSH keys for the host and for root, empty logs, and provd's root password", is_usual=True)
     )
     return found
 

@@ -1,5 +1,7 @@
 """What a rebuild of a member would affect: provd itself, HA maintenance and rules, backups."""
 
+from attrs import evolve
+
 from provd.absence.guests import MOVE_FIRST, guests
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.text.wording import counted
@@ -61,4 +63,4 @@ def rules(facts: Facts) -> Check | None:
     if not naming:
         return ok("rules", f"No HA rule names {facts.name}.", evidence)
     sentence = f"These HA rules name {facts.name} and will apply again after the rebuild: {listed(naming)}."
-    return warning("rules", sentence, evidence)
+    return evolve(warning("rules", sentence, evidence), routine=True)

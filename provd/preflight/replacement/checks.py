@@ -211,7 +211,7 @@ def cards(facts: ReplacementFacts) -> Check | None:
 
 def disks(facts: ReplacementFacts) -> Check | None:
     selection, named = facts.disk_selection, facts.request.disks
-    if isinstance(facts.newcomer.plan, str):
+    if isinstance(facts.newcomer.plan, str) or facts.newcomer.image is None:  # Their own checks block.
         return None
     if not named and not selection.expects_list:
         message = "provd cannot inspect the machine, so it could erase a data disk."

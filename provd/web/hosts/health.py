@@ -107,7 +107,7 @@ def _of_hosts(parts: Parts) -> Iterator[Concern]:
         elif operation is None and attention == "failed":
             yield _failed(host, parts.store.read(partial(operations.last_kind, host_id=host.id)))
         elif attention == "leftovers":
-            message = f"An operation has left something to do on {host.hostname}."
+            message = f"An operation has left unfinished steps on {host.hostname}."
             action = on_page(host, "See what is left", "unfinished", "#leftovers")
             yield Concern(name="leftovers", message=message, action=action, host=host)
         if operation is None and (count := waiting.get(host.id)):

@@ -79,7 +79,7 @@ def forgets(parts: Parts, host: Host) -> list[str]:
     if read(lambda db: maintenance.is_on(db, host.id)):
         sentences.append(f"{name} is in maintenance. provd does not end that, and brings no guest back.")
     if left := read(lambda db: leftovers.of(db, host.id)):
-        sentences.append(f"provd forgets what is left to do: {' '.join(one.message for one in left)}")
+        sentences.append(f"provd forgets its unfinished steps: {' '.join(one.message for one in left)}")
     if waiting := ", ".join(str(one.vmid) for one in read(lambda db: guest_tasks.of(db, host.id))):
         sentences.append(f"provd forgets that these guests need attention: {waiting}.")
     return sentences

@@ -65,6 +65,8 @@ class FirstStepsView(TypedDict):
     complete: bool
     """provd can be used without a cluster and without a test, so these steps do not count."""
     guide: Guide
+    postponed: bool
+    """The operator has put off steps that each installation needs, also that of a replacement."""
     steps: Sequence[FirstStepView]
     next: FirstStepView | None
     """The step that the guide proposes. null: it has none, or it is closed."""
@@ -121,7 +123,14 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
     choice = parts.store.read_cached(guide.chosen)
     shown = () if complete else _shown(steps, choice)
     following = next(iter(_waiting(parts, shown, choice, creates=False)), None)
-    return {"complete": complete, "guide": choice, "steps": steps, "next": following}
+    can_install = all(done[step] for step in (FirstStep.NETWORK, FirstStep.ROOT_PASSWORD, FirstStep.IMAGE))
+    return {
+        "complete": complete,
+        "guide": choice,
+        "postponed": choice is not Guide.OPEN and not can_install,
+        "steps": steps,
+        "next": following,
+    }
 
 
 def _shown(steps: Sequence[FirstStepView], choice: Guide) -> Sequence[FirstStepView]:
@@ -177,7 +186,7 @@ def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
     return {
         "steps": steps,
         "installs": installs,
-        "is_postponed": not installs and bool(set(_repeating(view)) - {CHECKS[FirstStep.MACHINE]}),
+        "is_postponed": view["postponed"],
         "next": next(iter(waiting), None),
         "checks": _repeating(view),
         "has_cluster": access.exists,

@@ -90,8 +90,7 @@ def readiness_view(parts: Parts) -> ReadinessView:
 
 
 def readiness_check_view(check: Check) -> ReadinessCheckView:
-    href = "/settings#network" if check == review.unconfirmed_network() else PAGES.get(check.name, "")
-    return {**check_view(check), "href": href}
+    return {**check_view(check), "href": check.href or PAGES.get(check.name, "")}
 
 
 def network(parts: Parts) -> Check:

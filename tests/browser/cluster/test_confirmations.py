@@ -4,12 +4,14 @@ from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
 from browser.pages import choose, open_page
-from deploy.lab.cluster.state import Guest
+from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.packages import KERNEL, offer_updates
 
-MOST_WORDS = 110
+MOST_WORDS = 105
+"""Without the warnings and notes, which depend on the node."""
 MEASURE = """(dialog) => {
-    const warnings = [...dialog.querySelectorAll(".check[data-result=warning]")];
+    const warnings = [...dialog.querySelectorAll(".check[data-result=warning], .notes")]
+        .filter((one) => one.checkVisibility());
     const count = (element) => element.innerText.split(/\\s+/).filter(Boolean).length;
     const words = warnings.reduce((rest, one) => rest - count(one), count(dialog));
     return [words, dialog.scrollHeight > dialog.clientHeight];
@@ -47,3 +49,16 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
         open_page(page, "/cluster")
         page.get_by_role("button", name="Update the cluster…").click()
         is_short("Update the cluster")
+
+        # Nothing is folded that the operator would not expect.
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="ct:101", node="pve3"))
+        lab.call("PATCH", f"/api/hosts/{host['id']}", {"options": {"filesystem": "xfs"}})
+        open_page(page, f"/hosts/{host['id']}")
+        page.locator("#open-rebuild").click()
+        for text in (
+            "HA restarts these to migrate them: 101 files",
+            "xfs instead of ext4",
+            "no votes to spare",
+        ):
+            expect(dialog.get_by_text(text)).to_be_visible()

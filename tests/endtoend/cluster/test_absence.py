@@ -107,7 +107,7 @@ async def test_a_restart_waits_for_the_backup_that_locks_a_guest(tmp_path):
         with world.cluster.edit() as state:
             state.tasks.append(Task(node="pve3"))
         report = await world.call("POST", f"{path}?dry_run=true", {})
-        assert "101 guest101 (running) moves to pve2" in {one["evidence"] for one in report["checks"]}
+        assert "101 guest101 (running) migrates to pve2" in {one["evidence"] for one in report["checks"]}
         operation = await world.call("POST", path, {}, expect=202)
         await world.reported(operation, Event.OPERATION_WAITS, "vzdump")
         assert set(places(world).values()) == {"pve3"}

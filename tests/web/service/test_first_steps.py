@@ -37,6 +37,7 @@ async def test_what_is_put_off_is_no_problem_but_provd_is_not_ready(tmp_path, gu
     async with new_installation(tmp_path) as parts:
         assert await problems(parts) == before - BOOT_CHECKS
         assert not (await (await get(parts, "/api/readiness")).json)["ready"]
+        assert (await (await get(parts, "/api/first-steps")).json)["postponed"]
         page = Page(await html(parts, "/"))
         assert "postponed" in page.all("id")
         assert ("first-steps" in page.all("id")) is (step is not None)
