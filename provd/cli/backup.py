@@ -58,7 +58,9 @@ def restore(client: Client, file: Path, yes: bool) -> None:
     for operation in paused:
         click.echo(f"Paused: {operation}", err=True)
     click.echo(
-        "API tokens that were revoked after the backup are valid again: see `provd token list`", err=True
+        "API tokens and roles of accounts that were revoked after the backup are valid again: see "
+        "`provd token list` and `provd account list`",
+        err=True,
     )
     for missing in find_missing(client.config_file):
         click.echo(f"Missing: {missing}", err=True)

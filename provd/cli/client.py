@@ -10,7 +10,7 @@ from difflib import get_close_matches
 from functools import cached_property
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
-from urllib.parse import urlencode
+from urllib.parse import quote, urlencode
 
 import click
 
@@ -127,7 +127,7 @@ class Client:
                 "provd`, or use the provd of another machine with `provd login URL`"
             )
         sudo_user = os.environ.get("SUDO_USER")
-        headers = {"Sudo-User": sudo_user} if sudo_user else {}
+        headers = {"Sudo-User": quote(sudo_user, safe="@ ")} if sudo_user else {}
         return Server(self.socket, headers)
 
     # --- requests ---

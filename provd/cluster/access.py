@@ -164,7 +164,6 @@ class ClusterAccess:
         """Recognize the cluster that provd created by another member or certificate."""
         if (row := created_cluster.get(db)) is not None and row.exists:
             created_cluster.put(db, evolve(row, address=member.address, fingerprint=member.fingerprint))
-            accounts.add_certificates(db, [member.fingerprint])
 
     def _created(self) -> _Created | None:
         row = self.created

@@ -1,6 +1,6 @@
 """Asks a node of the connected cluster whether somebody's password and second factor are right."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 
 import trio
@@ -10,8 +10,9 @@ from provd.cluster.api.member import Ticket, connect
 from provd.cluster.api.responses import parse, read_response, rows
 from provd.cluster.connection import Candidate, ClusterConnection, being_installed
 from provd.domain.errors import ClusterFailed
+from provd.domain.health import Contact
 from provd.domain.text.secrets import Secret
-from provd.store.cluster import accounts, departures
+from provd.store.cluster import accounts, departures, node_readings
 from provd.store.database import Store
 
 FIND_SECONDS = 3.0
@@ -55,9 +56,10 @@ class AccountLogin:
         return self.connection.section.existing_node is not None
 
     def nodes(self) -> list[Candidate]:
-        """Those that may get a password, with the configured one first.
+        """Those that may get a password, in the order in which to ask them.
 
         These are the nodes that the cluster has listed last, unless provd has removed or is installing them.
+        One that is cut off from the others comes last, because it misses changes of the accounts.
         """
         section = self.connection.section
         if section.existing_node is None:
@@ -73,11 +75,13 @@ class AccountLogin:
             for one in found or [configured]
             if one.name.lower() not in gone and one.address not in installing
         )
-        return sorted(usable, key=lambda one: one.address != configured.address)
+        readings = self.store.read(node_readings.everyone)
+        away = {name for name, reading in readings.items() if reading.contact is not Contact.ONLINE}
+        return sorted(usable, key=lambda one: (one.name.lower() in away, one.address != configured.address))
 
-    async def find(self) -> LoginNode | None:
+    async def find(self, without: Collection[Candidate] = ()) -> LoginNode | None:
         """The first node that responds with its pinned certificate. It gets no secret yet."""
-        nodes = self.nodes()
+        nodes = [one for one in self.nodes() if one not in without]
         found: dict[Candidate, LoginNode] = {}
         asked = {node: trio.Event() for node in nodes}
 

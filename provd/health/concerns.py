@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterator
 from attrs import frozen
 
 from provd.domain.checks import Check
-from provd.domain.health import Contact, Status
+from provd.domain.health import Contact, Reading, Status
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.health.nodes import NodeReport
@@ -65,6 +65,11 @@ def way_back(host: Host | None, contact: Contact) -> Action:
     return on_page(host, "Replace…", "replace", "#replace", advice)
 
 
+def lacks_only_quorum(readings: Collection[Reading]) -> bool:
+    """All nodes count as online, as when corosync has stopped on the only one."""
+    return bool(readings) and all(one.contact is Contact.ONLINE and not one.quorate for one in readings)
+
+
 def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
     """The failure of an operation explains more than the absence of its node, so that one is left out."""
     troubled = [one for one in reports if one.health.is_trouble]
@@ -76,7 +81,9 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
         if report.host is None or report.host.state is not State.FAILED:
             yield _of_node(report)
     away = {one.health.status for one in reports if one.reading.contact is not Contact.ONLINE}
-    if any(not one.reading.quorate for one in reports) and away & {Status.OFFLINE, Status.MAINTENANCE}:
+    readings = [one.reading for one in reports]
+    misses_votes = any(not one.quorate for one in readings) and away & {Status.OFFLINE, Status.MAINTENANCE}
+    if misses_votes or lacks_only_quorum(readings):
         message = "The cluster has no quorum: no guest can start, and its configuration is read-only."
         yield Concern(name="quorum", message=message, action=CHECK_CLUSTER, is_urgent=True)
     for report in reports:

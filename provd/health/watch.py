@@ -19,11 +19,11 @@ from provd.domain.health import Contact, Reading, Status, health_of
 from provd.domain.hosts import Host
 from provd.domain.text.wording import duration
 from provd.health import nodes
-from provd.health.concerns import REPLACE_DISK, way_back
+from provd.health.concerns import REPLACE_DISK, lacks_only_quorum, way_back
 from provd.health.contact import Poll, poll
 from provd.health.pools import read_degraded
 from provd.store import operations
-from provd.store.cluster import members, node_readings
+from provd.store.cluster import accounts, members, node_readings
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
@@ -82,7 +82,7 @@ class NodeWatch:
         return {one.id for one in self.fleet.store.read_cached(operations.active)}
 
     async def look(self) -> bool:
-        """Whether a node has gone or come back unexpectedly."""
+        """Whether a node has gone or come back unexpectedly, or only the quorum has changed."""
         async with self._looking:
             read = self.fleet.store.read
             if not self.monitor.can_check:
@@ -97,15 +97,18 @@ class NodeWatch:
                 found = await poll(self.connection)
             known = [one.name.lower() for one in self.connection.listed_last()]
             decide = partial(_after_poll, found=found, known=known, excused=excused, at=now())
-            notes = []
+            notes, old = [], read(node_readings.everyone)
             try:
-                if read(decide)[0] != read(node_readings.everyone):  # Each write is an fsync.
+                if read(decide)[0] != old:  # Each write is an fsync.
                     notes = await self.fleet.change(lambda change: _write(change, *decide(change.db)))
             except StoreError as exc:
                 self.unsaved = str(exc)
                 return False
             self.unsaved = None
-            return any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
+            is_seen = any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
+            return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(
+                read(node_readings.everyone).values()
+            )
 
     async def _accept_certificate(self, member: RememberedMember) -> bool:
         """A single node has no other one that could confirm its new certificate."""
@@ -117,6 +120,7 @@ class NodeWatch:
 
         def write(change: Change) -> None:
             members.remember(change.db, [evolve(member, fingerprint=fingerprint)])
+            accounts.renew_certificate(change.db, member.fingerprint, fingerprint)
             message = f"{member.name} has a new certificate, which it confirms over SSH: {fingerprint}"
             change.note(NewActivity(event=Event.CLUSTER_CERTIFICATE_CHANGED, message=message))
 

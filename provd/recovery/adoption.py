@@ -164,7 +164,8 @@ class Adoption:
             )
         if manifest["only_in_files"]:
             yield f"These need the files: {', '.join(manifest['only_in_files'])}"
-        yield "Archives of rebuilds are not in a copy. API tokens that were revoked after it are valid again"
+        yield "Archives of rebuilds are not in a copy"
+        yield "API tokens and roles of accounts that were revoked after the copy are valid again"
         yield f"What this provd had before is in {kept / swap.BEFORE}"
 
     def _record(self, db: Db, sealed_former: bytes | None, notes: list[str]) -> None:

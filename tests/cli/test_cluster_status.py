@@ -1,6 +1,7 @@
 """`provd cluster status` never shows an unread cluster as healthy."""
 
 import json
+from collections.abc import Sequence
 from typing import Any
 
 import pytest
@@ -34,13 +35,17 @@ WELL: Json = {
     "settings_saved_at": AT,
 }
 OFFLINE = WELL | {"status": "offline", "since": AT, "online": False, "needs_attention": True}
+BLOCK = {"name": "ssh", "result": "blocked", "message": "It is broken.", "evidence": "", "advice": ""}
 
 
-def run(cluster: Json, nodes: list[Json], *words: str) -> Result:
+def run(cluster: Json, nodes: list[Json], *words: str, attention: Sequence[Json] = ()) -> Result:
     rollout = {"kind": "update", "hosts": [{"hostname": "pve1", "state": "waiting"}]}
     answers = {
         "/api/cluster": cluster,
-        "/api/status": {"health": {"nodes": nodes, "attention": []}, "renewal": rollout if nodes else None},
+        "/api/status": {
+            "health": {"nodes": nodes, "attention": attention},
+            "renewal": rollout if nodes else None,
+        },
         "/api/hosts/1/system": {"system": {"guests": [{"status": "running"}, {"status": "stopped"}]}},
         "/api/hosts/1/updates": {"restart_due": True, "checked_at": AT},
     }
@@ -57,9 +62,11 @@ def run(cluster: Json, nodes: list[Json], *words: str) -> Result:
     [
         (READ, [WELL], 0, ["yes: 1 of 1", "9.2.2", "1 of 2 run", "4, restart due", "update: pve1 waiting"]),
         (READ, [WELL | {"status": "maintenance"}], 0, ["in maintenance", " ago; updates "]),
-        (READ, [OFFLINE], 3, ["offline for", "unknown: a node has changed", "2, state unknown"]),
+        (READ, [OFFLINE], 3, ["offline for", "unknown: the cluster has changed", "2, state unknown"]),
         (READ, [], 3, ["pve1  unknown"]),
         (READ | {"quorate": False}, [WELL], 3, ["no: 1 of 1"]),
+        (READ | {"checks": [BLOCK]}, [WELL], 3, ["It is broken."]),
+        (READ | {"members": [{"name": "pve1", "online": False}]}, [WELL], 3, ["the cluster has changed"]),
         (UNREAD, [WELL], 3, ["has not read the cluster yet", "never"]),
         (
             UNREAD | {"asked_at": AT, "failure": "no route"},
@@ -74,3 +81,10 @@ def test_says_what_is_known(cluster: Json, nodes: list[Json], code: int, texts: 
     ended = run(cluster, nodes)
     assert (ended.exit_code, [text for text in texts if text not in ended.output]) == (code, [])
     assert json.loads(run(cluster, nodes, "-o", "json").output)["healthy"] is (code == 0)
+
+
+@pytest.mark.parametrize(("name", "quorum"), [("quorum", "unknown"), ("outdated", "yes")])
+def test_what_the_watch_has_seen_since_the_last_check_counts(name: str, quorum: str) -> None:
+    concern = {"name": name, "urgent": True, "message": "", "advice": "", "action": {"command": ""}}
+    ended = run(READ, [WELL], attention=[concern])
+    assert (ended.exit_code, f"{quorum}: " in ended.output) == (3, True)

@@ -47,6 +47,7 @@ def read_status(client: Client) -> Json:
     is_outdated = any(
         one["online"] != listed.get(name, {}).get("online", False) for name, one in watched.items()
     )
+    is_outdated |= bool(cluster["quorate"]) and any(one["name"] == "quorum" for one in health["attention"])
     votes = ("quorate", "votes", "expected_votes", "quorum")
     is_well = all(not one["needs_attention"] and one["status"] != "unknown" for one in nodes)
     is_urgent = any(one["urgent"] for one in health["attention"])
@@ -117,7 +118,7 @@ def _quorum(found: Json) -> str:
     if found["failure"]:
         why = f"provd could not read the cluster: {found['failure']}"
     elif found["checked_at"] and found["outdated"]:
-        why = "a node has changed since the last check"
+        why = "the cluster has changed since the last check"
     else:
         why = "provd has not read the cluster yet"
     return f"{click.style('unknown', fg='yellow')}: {why}. {CHECK_NOW}"

@@ -39,6 +39,12 @@ def add_certificates(db: Db, fingerprints: Iterable[str]) -> None:
     db.executemany("INSERT OR IGNORE INTO cluster_certificates VALUES (?)", [(one,) for one in fingerprints])
 
 
+def renew_certificate(db: Db, old: str, new: str) -> None:
+    """A node has confirmed that it has replaced its certificate."""
+    if old in certificates(db):
+        add_certificates(db, [new])
+
+
 def belong_to(db: Db, fingerprint: str) -> bool:
     """Whether the accounts are those of the cluster with this certificate. Empty: provd has no cluster."""
     known = certificates(db)

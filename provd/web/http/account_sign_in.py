@@ -8,7 +8,7 @@ import logging
 import math
 import re
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 import trio
 from attrs import field, frozen
@@ -30,6 +30,8 @@ REFUSAL_SECONDS = 3.5
 """The least time for a refusal. A node takes 3 s, and an account without a role must look the same."""
 AT_ONCE = 2
 """A wrong password keeps one of the three workers of pvedaemon busy. Operations need one too."""
+MOST_NODES = 3
+"""How many are asked for one sign-in."""
 HALF_LOGIN_SECONDS = 300
 MOST_HALF_LOGINS = 64
 REALMS_SECONDS = 10.0
@@ -49,7 +51,7 @@ class NoNode(NotSignedIn):
     status = 503
 
     def __init__(self) -> None:
-        super().__init__("No node of the cluster responds with its known certificate. Use a sign-in link.")
+        super().__init__("No node of the cluster could check the password. Use a sign-in link.")
 
 
 class TooManyAttempts(NotSignedIn):
@@ -119,7 +121,7 @@ class AccountSignIn:
             refuse_at = trio.current_time() + REFUSAL_SECONDS
             with self._recorded(f"a sign-in as {account or 'an account without a role'}", browser):
                 if account is not None and password and not _TICKET.search(password.reveal()):
-                    ticket = await self._ask(found.node, account, password)
+                    found, ticket = await self._ask_any(found, account, password)
                     if ticket is not None and ticket.NeedTFA:
                         return self._keep(HalfLogin(account=account, node=found.node, ticket=ticket))
                     if ticket is not None and (session := await self._open(found.node, ticket, browser)):
@@ -154,6 +156,19 @@ class AccountSignIn:
         self._found = await self.cluster.find()
         self._found_at = trio.current_time()
         return self._found
+
+    async def _ask_any(
+        self, first: LoginNode, account: str, password: Secret
+    ) -> tuple[LoginNode, Ticket | None]:
+        """A node can respond although it cannot check a password. A refusal is final."""
+        failed: list[Candidate] = []
+        found: LoginNode | None = first
+        while found is not None:
+            with suppress(NoNode):
+                return found, await self._ask(found.node, account, password)
+            failed.append(found.node)
+            found = await self.cluster.find(failed) if len(failed) < MOST_NODES else None
+        raise NoNode
 
     async def _ask(self, node: Candidate, account: str, secret: Secret, challenge: str = "") -> Ticket | None:
         try:

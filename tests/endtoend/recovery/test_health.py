@@ -149,6 +149,16 @@ async def test_a_single_node_confirms_its_new_certificate_over_ssh(tmp_path):
         assert (await health(world))[0]["pve2"]["status"] == "well"
         [member] = (await world.call("GET", "/api/cluster"))["members"]
         assert member["fingerprint"] == world.cluster.fingerprint("pve2")
+        assert (member["fingerprint"],) in world.rows("SELECT * FROM cluster_certificates"), "for the sign-in"
+
+
+async def test_a_single_node_without_quorum_needs_attention(tmp_path):
+    async with cluster_of(tmp_path, 2) as (world, _, _):
+        await health(world)
+        with world.cluster.edit() as state:
+            state.faults.peer_no_quorum = True
+        await world.when(partial(health, world, look=False), lambda found: "quorum" in found[1])
+        await world.when(partial(world.call, "GET", "/api/cluster"), lambda found: found["quorate"] is False)
 
 
 async def test_a_death_that_cannot_be_saved_is_not_hidden(tmp_path):

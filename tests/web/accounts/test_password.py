@@ -9,10 +9,12 @@ from cluster.served_cluster import NET, PASSWORD
 from deploy.lab.cluster.state import Account
 from provd.cluster.account_login import AccountLogin
 from provd.domain.activity import Event
+from provd.domain.errors import ClusterFailed
+from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Kind, Outcome, Stage
 from provd.store import operations
-from provd.store.cluster import departures
+from provd.store.cluster import departures, node_readings
 from provd.web.http import account_sign_in
 from web.accounts.account_lab import ANNA, ANNAS_PASSWORD, ROOT_PASSWORD, alert, has_form
 from web.page_lab import end, host_in, register
@@ -174,3 +176,26 @@ async def test_skips_a_node_that_provd_removes_or_replaces(lab, kind, stage, nod
     await lab.parts.fleet.change(lambda change: end(change, operation, Outcome.DONE))
     await lab.browser().sign_in()
     assert lab.logins == [(node, "root@pam")] * 2
+
+
+async def test_a_node_that_is_cut_off_is_asked_last(lab):
+    """It would accept an account that the others have disabled."""
+    readings = {"pve1": Reading(contact=Contact.CUT_OFF), "pve2": Reading(contact=Contact.ONLINE)}
+    await lab.parts.store.write(lambda db: node_readings.replace_all(db, readings))
+    await lab.browser().sign_in()
+    assert lab.logins == [("pve2", "root@pam")]
+
+
+async def test_a_node_that_cannot_check_passwords_is_passed_over(lab, monkeypatch):
+    request_ticket, broken = AccountLogin.request_ticket, {"pve1"}
+
+    async def without_pvedaemon(login, node, *arguments):
+        if node.name in broken:
+            raise ClusterFailed("595 Connection refused")
+        return await request_ticket(login, node, *arguments)
+
+    monkeypatch.setattr(AccountLogin, "request_ticket", without_pvedaemon)
+    assert (await lab.browser().sign_in()).status_code == 303
+    broken |= {"pve2", "pve3"}
+    assert "could check the password" in await alert(await lab.browser().sign_in())
+    assert lab.logins == [("pve2", "root@pam")]

@@ -3,6 +3,8 @@
 import pytest
 
 from deploy.lab.cluster.api_access import RECOVERY_KEY, YUBICO_OTP
+from provd.cluster.account_login import AccountLogin
+from provd.cluster.api.member import Ticket
 from provd.domain.activity import Event
 from provd.store.cluster import members
 from provd.web.http import account_sign_in, attempts
@@ -91,3 +93,13 @@ async def test_a_node_that_is_removed_between_the_steps_gets_no_code(lab):
     await lab.parts.store.write(lambda db: members.forget(db, ["pve2"]))
     assert (await browser.enter("123456")).status_code == 503
     assert lab.logins == [("pve2", "root@pam")]
+
+
+async def test_another_challenge_is_no_session(lab, monkeypatch):
+    browser = await halfway(lab)
+
+    async def challenge_again(*_):
+        return Ticket(ticket="PVE:!tfa!", NeedTFA=True, username="root@pam")
+
+    monkeypatch.setattr(AccountLogin, "request_ticket", challenge_again)
+    assert (await browser.enter("123456")).status_code == 401
