@@ -143,4 +143,4 @@ def _ties(places: Places, guest: Guest) -> Iterator[str]:
         elif use.is_data and places.is_lost(use.place):
             yield f"it uses {use.name} of {guest.node}, which would be lost: move that, and change {use.key}"
         elif use.is_open:
-            yield f"it uses {use.name} of {guest.node}: shut it down, then it can migrate"
+            yield f"it uses {use.name} of {guest.node} while it runs"

@@ -21,8 +21,7 @@ ALLOW_RESTART = (
 )
 SHUT_DOWN = (
     "To turn them off meanwhile, select “Guests that cannot migrate at all may be shut down” "
-    "(`--shut-down-guests`). "
-    "provd starts them again."
+    "(`--shut-down-guests`). provd starts them again."
 )
 NO_TARGET = "Start another node, or end its HA maintenance."
 
@@ -42,6 +41,8 @@ def guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
     check = _not_moved(absence, facts, plan.left) if plan.left else _moved(absence, facts, plan)
     if check is not None and check.blocks and not absence.leaves:
         can_choose = absence.purpose is Purpose.RESTART and not absence.shuts_down and check.guests
+        if can_choose and any(one.way is Way.STAYS for one in plan.moves):
+            return evolve(check, advice=f"{SHUT_DOWN} {check.advice}".rstrip())
         more = SHUT_DOWN if can_choose else "A guest that you shut down can stay."
         return evolve(check, advice=f"{check.advice} {more}".lstrip())
     return check

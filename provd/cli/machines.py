@@ -54,7 +54,11 @@ def discovered(client: Client, output: str) -> None:
         print_json(found)
         return
     rows = [(one["mac"], one["vendor"], one["label"], age(one["last_seen"])) for one in found]
-    print_table(("mac", "vendor", "serial", "last seen"), rows, none="No machine was discovered yet")
+    print_table(
+        ("mac", "vendor", "serial", "last seen"),
+        rows,
+        none="No unregistered machine has booted from the network",
+    )
 
 
 @machine.command()

@@ -94,7 +94,7 @@ def test_somebody_who_only_wants_updates_skips_network_boot(tmp_path, visit, scr
         expect(page.locator("#readiness")).to_be_hidden()
 
         open_page(page, "/")
-        page.get_by_role("button", name="Open the guide").click()
+        page.get_by_role("button", name="Set it up").click()
         expect(page.locator("#step-cluster[data-done]")).to_be_visible()
         guide.get_by_role("button", name="Close the guide").click()
         expect(guide).to_be_hidden()

@@ -26,7 +26,7 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         page.get_by_role("button", name="Update the cluster…").click()
         expect(page.locator("#update-verdict")).to_contain_text("OK")
         expect(page.locator("[data-outlook]")).to_have_text(
-            "pve3: 3 updates. It restarts. Restarted to migrate: 100 guest100."
+            "pve3: 3 updates. It restarts. Guests that restart: 100 guest100."
         )
         screenshots.look(page, "cluster-update")
         page.locator("#update-guests").uncheck()
@@ -52,7 +52,7 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
 
         open_page(page, f"/hosts/{host['id']}")
         choose(page, "Restart…")
-        expect(page.locator("[data-outlook]")).to_contain_text("Restarted to migrate")
+        expect(page.locator("[data-outlook]")).to_contain_text("Guests that restart")
         page.locator("#restart-guests").uncheck()
         page.locator("#restart-shut-down").check()
         expect(page.locator("[data-outlook]")).to_contain_text("Off meanwhile: 100")

@@ -117,3 +117,8 @@ def test_the_commands_that_look_import_little(words: str, tmp_path: Path) -> Non
         "provd.domain.operations",
         "provd.cli.images",
     }
+
+
+def test_a_command_without_its_group_names_the_groups() -> None:
+    ended = CliRunner().invoke(provd, ["update"], prog_name="provd")
+    assert (ended.exit_code, "`provd cluster update` or `provd host update`" in ended.output) == (2, True)

@@ -166,5 +166,7 @@ def _choose(found: Json, keys: tuple[str, ...]) -> list[Json]:
     chosen = keys or [key for key, disk in by_key.items() if disk["selected"] and disk["contents"] == []]
     if not chosen or any(key not in by_key for key in chosen):
         listed = "; ".join(f"{key}: {described(disk)}, {contents(disk)}" for key, disk in by_key.items())
-        raise WrongUse(f"Select the disk to erase with --disk KEY. The machine has: {listed or 'no disk'}")
+        typo = "".join(f"There is no disk {key}. " for key in chosen if key not in by_key)
+        has = listed or "no disk"
+        raise WrongUse(f"{typo}Select the disk to erase with --disk KEY. The machine has: {has}")
     return [by_key[key] for key in chosen]

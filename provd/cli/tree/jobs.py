@@ -125,6 +125,16 @@ class Map(click.Group):
     def format_commands(self, ctx: click.Context, formatter: click.HelpFormatter) -> None:
         write_sections(formatter, {f"{job.title}, for example: {job.example}": job.lines for job in MAP})
 
+    def resolve_command(
+        self, ctx: click.Context, args: list[str]
+    ) -> tuple[str | None, click.Command | None, list[str]]:
+        """`provd update` names the commands that it can mean."""
+        groups = {"cluster": CLUSTER_JOBS, "host": HOST_JOBS}
+        meant = [name for name, jobs in groups.items() if any(args[0] in names for names in jobs.values())]
+        if meant and args[0] not in self.commands and not ctx.resilient_parsing:
+            ctx.fail(f"Use {' or '.join(f'`provd {name} {args[0]}`' for name in meant)}.")
+        return super().resolve_command(ctx, args)
+
 
 class ByJob(click.Group):
     def __init__(self, *arguments: Any, jobs: Mapping[str, Sequence[str]], **options: Any) -> None:

@@ -238,7 +238,7 @@ def _machine(
     not_live = [name for name, device in mapped.items() if not device.get("live-migration")]
     obstacles, reasons = [], [f"it uses {name}" for name in (*_ONLY_LIVE.intersection(devices), *not_live)]
     if said.running and fixed:
-        obstacles.append(f"it uses {', '.join(fixed)} of {guest.node}: shut it down, then it can migrate")
+        obstacles.append(f"it uses {', '.join(fixed)} of {guest.node} while it runs")
     for disk in said.local_disks:
         if disk.cdrom and not disk.is_cloudinit:
             obstacles.append(f"{disk.volid} is in its CD drive: eject it")

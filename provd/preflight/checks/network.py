@@ -40,7 +40,7 @@ def nic(facts: Facts) -> Check | None:
     wanted = facts.plan.management_nic or f"the network card {facts.host.mac}"
     cards, card = _cards(facts), _management_card(facts)
     if cards is None:
-        message = f"The management interface is {wanted}, which provd has not seen yet."
+        message = f"The management interface is {wanted}. Only the installer can confirm that."
         return warning("nic", message, _reported(facts))
     if card is None:
         return blocked(
@@ -116,7 +116,7 @@ def _lacks(facts: Facts) -> str:
 def _reported(facts: Facts) -> str:
     cards = _cards(facts)
     if cards is None:
-        return f"{facts.name} has not reported its hardware yet"
+        return f"no installer has reported the network cards of {facts.name} yet"
     return f"reported: {listed([str(card) for card in cards], 12)}"
 
 

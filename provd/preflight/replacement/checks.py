@@ -285,9 +285,9 @@ def guests(facts: ReplacementFacts) -> Check | None:
     if counts[Fate.REPLICA]:
         return warning(
             "guests",
-            f"Some guests have only a replica left ({summary}).",
-            advice=f"Start them from it before or after the replacement: on the page of {facts.name}, "
-            f"or with `provd host guests {facts.name}`. If the old system disk still works, keep it.",
+            f"Some guests {'are lost' if counts[Fate.LOST] else 'have only a copy left'} ({summary}).",
+            advice="If the old system disk still works, keep it. Start a guest from its replica on the page "
+            f"of {facts.name}, or with `provd host guests {facts.name}`.",
         )
     if counts.keys() & {Fate.BACKUP, Fate.UNKNOWN, Fate.LOST}:
         message = f"Some guests may have no disks ({summary}). Their configurations stay."

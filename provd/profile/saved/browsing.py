@@ -80,7 +80,8 @@ def sources(files: SavedFiles, host: Host, name: str | None) -> list[Saved]:
     ]
     if chosen := [one for one in found if wanted in (kind, name_of(one))]:
         return chosen
-    raise NotFound(f"{host.hostname} has no {one_line(name or 'saved files')}")
+    missing = f"{host.hostname} has no {one_line(name or 'saved files')}"
+    raise NotFound(missing + (f". `provd host files {host.hostname}` lists names and dates" if name else ""))
 
 
 @contextmanager

@@ -102,7 +102,7 @@ def compare(path: str, old: Version, new: Version) -> Changes:
         except _NoDiff as exc:
             found.append(f"the lines are not compared: {exc}")
         else:
-            names = [f"{name_of(one.saved)}/{escaped(path)}" for one in (old, new)]
+            names = [f"{label_of(one.saved)}/{escaped(path)}" for one in (old, new)]
             diff = "".join(f"{line}\n" for line in (f"--- {names[0]}", f"+++ {names[1]}", *hunks))
     return Changes(new.saved, old.saved, found, diff)
 

@@ -216,7 +216,7 @@ def _outlook_view(outlook: Outlook, installs: str) -> OutlookView:
     interrupted = [
         f"{what}: {listed([one.label for one in guests], 10)}"
         for what, guests in (
-            ("Restarted to migrate", outlook.moved_with_restart),
+            ("Guests that restart", outlook.moved_with_restart),
             ("Off meanwhile", outlook.shut_down),
         )
         if guests

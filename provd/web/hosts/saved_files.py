@@ -113,6 +113,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         except (NotFound, StoreError) as exc:
             error = str(exc)
         kept = sources_view(files, host)
-        return page.draw(host=host, kept=kept, path=path or "", listing=listing, changes=changes, error=error)
+        shown = {"path": path or "", "chosen": source, "listing": listing, "changes": changes, "error": error}
+        return page.draw(host=host, kept=kept, **shown)
 
     return routes

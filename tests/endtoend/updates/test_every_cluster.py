@@ -30,7 +30,7 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
         report, problems = await dry_run(world, path, SHUT_DOWN)
         assert problems == {}
         assert report["outlook"]["summary"] == (
-            "2 updates. It restarts. Restarted to migrate: 104 wiki. Off meanwhile: 100 media, 101 zigbee."
+            "2 updates. It restarts. Guests that restart: 104 wiki. Off meanwhile: 100 media, 101 zigbee."
         )
 
         over = await run(world, path, SHUT_DOWN)

@@ -100,8 +100,8 @@ async def test_shows_the_last_change_or_that_of_chosen_versions(parts, host):
     last = await view(parts, "/changes", path="/etc/hosts")
     assert last["differences"][0] == "mode: 0644 → 0600"
     assert last["diff"].splitlines() == [
-        "--- snapshot-1/etc/hosts",
-        "+++ snapshot-2/etc/hosts",
+        "--- settings-1/etc/hosts",
+        "+++ settings-2/etc/hosts",
         "@@ -1,2 +1,2 @@",
         " 127.0.0.1 localhost",
         "-10.0.0.1\tnas",
@@ -218,3 +218,10 @@ async def test_a_download_that_breaks_off_leaves_no_file(command, tmp_path, monk
     assert ended.exit_code != 0
     assert "incomplete" in ended.output
     assert list((tmp_path / "here").iterdir()) == []
+
+
+async def test_a_search_stays_in_the_chosen_source(parts, host):
+    """Otherwise it would offer the newest version of a file in place of the wanted one."""
+    for query, wanted in (("source=snapshot-1", ["snapshot-1"]), ("path=/etc/hosts", [])):
+        elements = Page(await html(parts, f"/hosts/1/files?{query}")).elements
+        assert [one["value"] for _, one in elements if one.get("name") == "source"] == wanted

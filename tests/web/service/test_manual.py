@@ -39,9 +39,9 @@ async def test_each_link_of_the_dashboard_leads_to_its_section(parts):
     for template in (PACKAGE / "web/templates").rglob("*.html"):
         text = template.read_text()
         sections |= set(re.findall(r"{% block manual %}/([^{]+)", text))
-        for arguments in re.findall(r"{{ manual\((.*?)\) }}", text):
+        for arguments in re.findall(r"\bmanual\((.*?)\)", text):
             sections |= set(re.findall(r'(?:^|else )"([\w#-]+)"', arguments))
-    assert {"updates", "updates#maintenance", "replace", "network-boot#images"} <= sections
+    assert {"updates", "updates#maintenance", "selftest", "network-boot#images"} <= sections
     assert await broken(parts, {f"/manual/{section}" for section in sections}) == []
 
 
