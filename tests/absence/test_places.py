@@ -179,10 +179,10 @@ def fate(absence, facts):
 @pytest.mark.parametrize(
     ("storage", "stopped_in_rebuild", "running_in_restart"),
     [
-        *((name, "moves", "moves") for name in ("local", "local-lvm", "local-zfs", "fast")),
-        *((name, "moves", "moves") for name in ("linked", "unmounted", "ram")),
-        *((name, "stays", "moves") for name in ("data", "tank", "vg")),
-        *((name, "moves", "moves") for name in ("nas", "ceph", "san", "ocfs", "fstab")),
+        *((name, "migrates", "migrates") for name in ("local", "local-lvm", "local-zfs", "fast")),
+        *((name, "migrates", "migrates") for name in ("linked", "unmounted", "ram")),
+        *((name, "stays", "migrates") for name in ("data", "tank", "vg")),
+        *((name, "migrates", "migrates") for name in ("nas", "ceph", "san", "ocfs", "fstab")),
         *((name, "blocks", "blocks") for name in ("claimed", "lvm-claimed", "self", "nfs-system", "on-lun")),
         *((name, "stays", "blocks") for name in ("nfs-tank", "nfs-name", "nfs-v6", "smb")),
     ],
@@ -237,7 +237,7 @@ async def test_a_guest_stays_with(read, line, result):
 
 async def test_a_mapped_directory_only_ties_a_guest_if_it_would_be_lost(read):
     running = guest(100, disk("nas"), "virtiofs0: photos")
-    assert fate(RESTART, await read(RESTART, running)) == "moves"
+    assert fate(RESTART, await read(RESTART, running)) == "migrates"
     assert fate(REBUILD, await read(REBUILD, running)) == "blocks"
 
 
@@ -334,21 +334,21 @@ async def test_a_backup_server_on_the_node(read):
 @pytest.mark.parametrize(
     ("line", "running_in_restart", "stopped_in_rebuild"),
     [
-        ("dev0: /dev/ttyUSB0,gid=20", "blocks", "moves"),
-        ("dev1: mode=0660,path=/dev/ttyACM0", "blocks", "moves"),
-        ("dev0: /dev/dri/renderD128", "moves", "moves"),
-        ("lxc.mount.entry: /dev/net/tun dev/net/tun none bind,create=file", "moves", "moves"),
-        ("lxc.mount.entry: /dev/net dev/net none bind,create=dir", "moves", "moves"),
-        ("lxc.mount.entry: /etc/localtime etc/localtime none bind,ro 0 0", "moves", "moves"),
-        ("lxc.mount.entry: /dev/ttyUSB0 dev/ttyUSB0 none bind,optional,create=file", "blocks", "moves"),
-        ("lxc.mount.entry: /dev/ttyUSB1 dev/ttyUSB1 none bind,optional,create=file", "moves", "moves"),
+        ("dev0: /dev/ttyUSB0,gid=20", "blocks", "migrates"),
+        ("dev1: mode=0660,path=/dev/ttyACM0", "blocks", "migrates"),
+        ("dev0: /dev/dri/renderD128", "migrates", "migrates"),
+        ("lxc.mount.entry: /dev/net/tun dev/net/tun none bind,create=file", "migrates", "migrates"),
+        ("lxc.mount.entry: /dev/net dev/net none bind,create=dir", "migrates", "migrates"),
+        ("lxc.mount.entry: /etc/localtime etc/localtime none bind,ro 0 0", "migrates", "migrates"),
+        ("lxc.mount.entry: /dev/ttyUSB0 dev/ttyUSB0 none bind,optional,create=file", "blocks", "migrates"),
+        ("lxc.mount.entry: /dev/ttyUSB1 dev/ttyUSB1 none bind,optional,create=file", "migrates", "migrates"),
         ("lxc.mount.entry = /srv/photos srv none bind 0 0", "blocks", "blocks"),
         ("lxc.mount.entry:\t/srv/photos/\tsrv none bind 0 0", "blocks", "blocks"),
         ("lxc.mount.entry: /tank/photos srv none bind 0 0", "blocks", "stays"),
-        ("lxc.mount.entry: /mnt/nas srv none bind 0 0", "moves", "moves"),
-        ("lxc.mount.entry: tmpfs tmp tmpfs defaults", "moves", "moves"),
+        ("lxc.mount.entry: /mnt/nas srv none bind 0 0", "migrates", "migrates"),
+        ("lxc.mount.entry: tmpfs tmp tmpfs defaults", "migrates", "migrates"),
         ("mp0: /srv/photos,mp=/srv,shared=1", "blocks", "blocks"),
-        ("mp0: /mnt/nas,mp=/srv,shared=1", "moves", "moves"),
+        ("mp0: /mnt/nas,mp=/srv,shared=1", "migrates", "migrates"),
     ],
 )
 async def test_devices_and_paths_of_a_container(read, line, running_in_restart, stopped_in_rebuild):

@@ -128,7 +128,7 @@ class Map(click.Group):
     def resolve_command(
         self, ctx: click.Context, args: list[str]
     ) -> tuple[str | None, click.Command | None, list[str]]:
-        """`provd update` names the commands that it can mean."""
+        """A command without its group, such as update, names the commands that it can mean."""
         groups = {"cluster": CLUSTER_JOBS, "host": HOST_JOBS}
         meant = [name for name, jobs in groups.items() if any(args[0] in names for names in jobs.values())]
         if meant and args[0] not in self.commands and not ctx.resilient_parsing:
