@@ -60,7 +60,7 @@ def test_counts_only_what_needs_no_attention(capsys: pytest.CaptureFixture[str])
 
 def test_names_each_loss_once() -> None:
     assert losses(REPORTS)["Lost"] == ["Caches", "pve2: Other data (3 GiB): /srv"]
-    assert losses(REPORTS)["Restarted"] == ["guest of pve1, guest of pve2"]
+    assert losses(REPORTS)["Interrupted"] == ["guest of pve1, guest of pve2"]
 
 
 def test_a_wrong_password_is_asked_again_on_a_terminal(monkeypatch: pytest.MonkeyPatch) -> None:

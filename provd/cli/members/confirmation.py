@@ -65,7 +65,7 @@ def losses(reports: Sequence[Json]) -> dict[str, list[str]]:
 
     restarts = [name for report in reports if report.get("drain") for name in report.get("interrupted", ())]
     return {
-        "Restarted": [", ".join(restarts)] if restarts else [],
+        "Interrupted": [", ".join(restarts)] if restarts else [],
         "Changes": lines("changes"),
         "Kept 30 days": lines("archived"),
         "Lost": lines("lost"),
