@@ -97,8 +97,7 @@ class AccountLogin:
                 await asked[node].wait()
                 if node in found:
                     nursery.cancel_scope.cancel(reason="one node is enough")
-                    return found[node]
-        return None
+        return next((found[node] for node in nodes if node in found), None)
 
     async def request_ticket(
         self, node: Candidate, account: str, secret: Secret, challenge: str = ""
