@@ -161,9 +161,10 @@ class ClusterAccess:
             created_cluster.put(db, evolve(row, sealed_token=self._seal.seal(text, _TOKEN)))
 
     def identify_by(self, db: Db, member: RememberedMember) -> None:
-        """Recognize the cluster that provd created by another member or certificate."""
+        """Recognize the cluster by another member or certificate. A configured one only for the sign-in."""
         if (row := created_cluster.get(db)) is not None and row.exists:
             created_cluster.put(db, evolve(row, address=member.address, fingerprint=member.fingerprint))
+        accounts.add_certificates(db, [member.fingerprint])
 
     def _created(self) -> _Created | None:
         row = self.created

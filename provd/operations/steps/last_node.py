@@ -28,7 +28,7 @@ from provd.profile.restore import transfer
 from provd.profile.restore.archive import Entry
 from provd.profile.restore.changes import ROOT_KEY
 from provd.store import hosts, leftovers
-from provd.store.cluster import accounts, members, snapshots
+from provd.store.cluster import members, snapshots
 from provd.store.cluster.members import RememberedMember
 from provd.store.host_changes import Change
 from provd.system.ssh import Session
@@ -151,7 +151,6 @@ def _recognize(context: Context, member: RememberedMember, change: Change) -> No
     members.remember(change.db, [evolve(member, seen_at=change.at)])
     members.pin_host_keys(change.db, member.name, hosts.host_keys(change.db, context.host_id))
     context.services.access.identify_by(change.db, member)
-    accounts.add_certificates(change.db, [member.fingerprint])
     for step in OF_THE_OLD_CLUSTER:
         leftovers.resolve(change.db, context.host_id, step)
 
