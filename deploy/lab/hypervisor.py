@@ -3,6 +3,7 @@
 import shutil
 from base64 import b64decode
 from collections.abc import Callable
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
@@ -67,12 +68,14 @@ class Hypervisor:
             pace=self.pace,
             on_event=self.say,
         )
-        for file in directory_of(self.cluster, guest.vmid).glob("sata*"):
-            disk = machine.directory / "disks" / _slot(file.name)
-            disk.mkdir(parents=True, exist_ok=True)
-            shutil.copy(file, disk / "data")
-            (disk / "kind").write_text("unknown")
-            (disk / "name").write_text("")
+        # The guest can be destroyed meanwhile. The next look at the cluster then stops its machine.
+        with suppress(FileNotFoundError):
+            for file in directory_of(self.cluster, guest.vmid).glob("sata*"):
+                disk = machine.directory / "disks" / _slot(file.name)
+                disk.mkdir(parents=True, exist_ok=True)
+                shutil.copy(file, disk / "data")
+                (disk / "kind").write_text("unknown")
+                (disk / "name").write_text("")
         machine.before_pveproxy = partial(_link_disks, machine)
         self.started.append(machine)
         self.prepare(machine)
