@@ -34,6 +34,11 @@ class GuestPlan:
         return [one.guest for one in self.moves if one.way is not Way.MOVES or one.guest.kind == "lxc"]
 
     @property
+    def restarted(self) -> Sequence[Guest]:
+        """Those of `interrupted` that run."""
+        return [one for one in self.interrupted if one.status != "stopped"]
+
+    @property
     def stopping(self) -> Sequence[Guest]:
         return [*self.interrupted, *self.shut_down, *self.staying, *self.left]
 

@@ -99,16 +99,14 @@ class NodeWatch:
             decide = partial(_after_poll, found=found, known=known, excused=excused, at=now())
             notes, old = [], read(node_readings.everyone)
             try:
-                if read(decide)[0] != old:  # Each write is an fsync.
+                if (new := read(decide)[0]) != old:  # Each write is an fsync.
                     notes = await self.fleet.change(lambda change: _write(change, *decide(change.db)))
             except StoreError as exc:
                 self.unsaved = str(exc)
                 return False
             self.unsaved = None
             is_seen = any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
-            return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(
-                read(node_readings.everyone).values()
-            )
+            return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(new.values())
 
     async def _accept_certificate(self, member: RememberedMember) -> bool:
         """A single node has no other one that could confirm its new certificate."""

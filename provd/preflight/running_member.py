@@ -144,7 +144,7 @@ class MemberChecks:
         checks = [*conditions.check(absence, facts), *boot, *check_provd(facts, plan, own)]
         outlook = Outlook(
             restarts=True,
-            moved_with_restart=tuple(one for one in plan.interrupted if one.status != "stopped"),
+            moved_with_restart=tuple(plan.restarted),
             shut_down=tuple(plan.shut_down),
         )
         return _with(

@@ -118,7 +118,7 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "guests": [guest.label for guest in facts.guests],
         "given_up": given_up_view(report),
         "restarting": [one.guest.label for one in guests.moves if one.way is Way.RESTARTS],
-        "interrupted": [one.label for one in guests.interrupted if one.status != "stopped"],
+        "interrupted": [one.label for one in guests.restarted],
         "can_move_guests": evolve(facts, drain=True).drains,
         "drain": facts.drain,
         "can_drain": facts.credentials.ssh_key and facts.member is not None,

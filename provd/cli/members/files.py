@@ -1,7 +1,6 @@
 """The command for the files in the archives and saved settings of a host."""
 
 import os
-import re
 import shlex
 import sys
 from pathlib import Path
@@ -21,6 +20,7 @@ from provd.cli.output import (
     yes_option,
 )
 from provd.domain.text.file_names import escaped, unescaped
+from provd.domain.text.labels import source_label
 from provd.domain.text.wording import size
 
 VERIFY_SECONDS = 900.0
@@ -94,8 +94,7 @@ def files(
 
 
 def _name(source: Json) -> str:
-    """`settings-12` for `snapshot-12`. The API accepts both."""
-    return re.sub(r"^snapshot\b", "settings", source["name"])
+    return source_label(source["name"])
 
 
 def _origin(source: Json) -> str:

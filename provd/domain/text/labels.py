@@ -1,4 +1,4 @@
-"""The words that pages and commands use for the states and checks of the API."""
+"""The words that pages and commands use for the states, checks and saved files of the API."""
 
 from provd.domain.lifecycle import State
 
@@ -25,3 +25,8 @@ def state_words(state: str) -> str:
 
 def check_words(name: str) -> str:
     return CHECKS.get(name, name)
+
+
+def source_label(name: str) -> str:
+    """`settings-12` for `snapshot-12`. The API accepts both."""
+    return name.replace("snapshot", "settings")

@@ -11,6 +11,7 @@ from provd.domain.cluster.snapshot import Archive
 from provd.domain.errors import ContentDamaged, NotFound, OtherSealingKey, ProfileFailed, StoreError
 from provd.domain.hosts import Host
 from provd.domain.text.file_names import escaped
+from provd.domain.text.labels import source_label
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.profile.restore.archive import Entry
@@ -60,7 +61,7 @@ def name_of(saved: Saved) -> str:
 
 def label_of(saved: Saved) -> str:
     """The name that people read and type."""
-    return name_of(saved).replace("snapshot", "settings")
+    return source_label(name_of(saved))
 
 
 def from_label(name: str | None) -> str | None:

@@ -2,10 +2,12 @@
 
 import re
 from collections.abc import Callable, Mapping
+from datetime import timedelta
 from urllib.parse import parse_qsl, quote, urlencode
 
 from quart import Blueprint, Request, make_response, redirect, render_template, request
 from quart.typing import ResponseReturnValue
+from werkzeug.sansio.response import Response as ResponseBase
 from werkzeug.wrappers import Response
 
 from provd.cluster.account_login import AccountLogin
@@ -73,17 +75,22 @@ def blueprint(
         realms = await offered.realms()
         return await _page(**values, realms=realms, no_node=not realms)
 
-    def signed_in(session: Secret) -> Response:
-        response = redirect(_next_page(), 303)
+    def set_secret(
+        response: ResponseBase, name: str, secret: Secret, seconds: timedelta | int, path: str, samesite: str
+    ) -> None:
         response.set_cookie(
-            COOKIE,
-            session.reveal(),
-            max_age=SESSION_LIFETIME,
-            path="/",
+            name,
+            secret.reveal(),
+            max_age=seconds,
+            path=path,
             secure=secure(),
             httponly=True,
-            samesite="Lax",
+            samesite=samesite,
         )
+
+    def signed_in(session: Secret) -> Response:
+        response = redirect(_next_page(), 303)
+        set_secret(response, COOKIE, session, SESSION_LIFETIME, "/", "Lax")
         return response
 
     @pages.get("/sign-in")
@@ -123,15 +130,7 @@ def blueprint(
         if isinstance(result, Secret):
             return signed_in(result)
         response = await make_response(await _second_step(result))
-        response.set_cookie(
-            HALF_LOGIN_COOKIE,
-            result.secret.reveal(),
-            max_age=HALF_LOGIN_SECONDS,
-            path="/sign-in",
-            secure=secure(),
-            httponly=True,
-            samesite="Strict",
-        )
+        set_secret(response, HALF_LOGIN_COOKIE, result.secret, HALF_LOGIN_SECONDS, "/sign-in", "Strict")
         return response
 
     async def with_code(offered: AccountSignIn, form: Form, browser: Browser) -> ResponseReturnValue:

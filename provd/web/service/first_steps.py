@@ -121,7 +121,7 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
     ]
     complete = all(is_done for step, is_done in done.items() if step not in OPTIONAL)
     choice = parts.store.read_cached(guide.chosen)
-    shown = () if complete else _shown(steps, choice)
+    shown = _shown(steps, choice, complete=complete)
     following = next(iter(_waiting(parts, shown, choice, creates=False)), None)
     can_install = all(done[step] for step in (FirstStep.NETWORK, FirstStep.ROOT_PASSWORD, FirstStep.IMAGE))
     return {
@@ -133,10 +133,12 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
     }
 
 
-def _shown(steps: Sequence[FirstStepView], choice: Guide) -> Sequence[FirstStepView]:
+def _shown(steps: Sequence[FirstStepView], choice: Guide, *, complete: bool) -> Sequence[FirstStepView]:
+    if complete or choice is Guide.CLOSED:
+        return ()
     if choice is Guide.WITHOUT_NETWORK_BOOT:
         return [one for one in steps if one["step"] is FirstStep.CLUSTER and not one["done"]]
-    return steps if choice is Guide.OPEN else ()
+    return steps
 
 
 def _waiting(
@@ -179,7 +181,7 @@ def _is_in_use(db: Db) -> bool:
 def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
     """For `hosts/overview/first-steps.html`. `creates`: the reader wants a new cluster."""
     view, access = first_steps_view(parts), parts.cluster_access
-    steps = () if view["complete"] else _shown(view["steps"], view["guide"])
+    steps = _shown(view["steps"], view["guide"], complete=view["complete"])
     waiting = [one["step"] for one in _waiting(parts, steps, view["guide"], creates=creates)]
     installs = view["guide"] is Guide.OPEN
     downloads = (job for job in parts.image_jobs.everything() if job.kind is JobKind.DOWNLOAD)
