@@ -109,6 +109,8 @@ class World:
     machines: list[Machine] = field(factory=list)
     begun: int = 0
     """The index in the cluster's history at which the test begins."""
+    activity_before: int = 0
+    """The ID of the last line of the activity before the test begins."""
     members: dict[str, Member] = field(factory=dict)
     """Those without a machine: `pve1` and the ones from `more_members`."""
     _hold: tuple[int, State] | None = None

@@ -2,6 +2,7 @@
 
 import json
 import resource
+from contextlib import asynccontextmanager
 from datetime import timedelta
 from functools import partial
 
@@ -24,9 +25,19 @@ def without_grace(monkeypatch):
     in_daemon(monkeypatch, watch, SOON=0.1, EVERY=0.3, GRACE=timedelta())
 
 
+@asynccontextmanager
+async def all_online(cluster):
+    """A test begins when provd has seen all nodes online. It may have reported one that was not yet on."""
+    async with cluster as (world, machines, hosts):
+        nodes, _ = await health(world)
+        assert {one["online"] for one in nodes.values()} == {True}
+        [(world.activity_before,)] = world.rows("SELECT max(id) FROM activity")
+        yield world, machines, hosts
+
+
 def notified(world):
-    rows = world.rows("SELECT event FROM activity WHERE event LIKE 'node.%' ORDER BY id")
-    return [event for (event,) in rows if event in TOPICS]
+    rows = world.rows(f"SELECT event FROM activity WHERE id > {world.activity_before} ORDER BY id")
+    return [event for (event,) in rows if event.startswith("node.") and event in TOPICS]
 
 
 async def health(world, *, look=True):
@@ -44,7 +55,7 @@ async def until_notified(world, *events):
 
 
 async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [_, machine], [_, host]):
+    async with all_online(cluster_with(tmp_path, 2, 3, members=1)) as (world, [_, machine], [_, host]):
         config = world.lab.configuration
         await world.call("POST", f"/api/hosts/{host['id']}/snapshots")
         before = await world.host(host)
@@ -83,7 +94,7 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
 
 
 async def test_a_restart_and_a_maintenance_are_normal(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+    async with all_online(cluster_with(tmp_path, 3, members=2)) as (world, [machine], [host]):
         path = f"/api/hosts/{host['id']}"
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=102, node="pve3"))
@@ -108,7 +119,7 @@ async def test_a_restart_and_a_maintenance_are_normal(tmp_path):
 
 
 async def test_a_degraded_pool_counts_and_one_that_cannot_be_read_is_not_well(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], _):
+    async with all_online(cluster_with(tmp_path, 3, members=2)) as (world, [machine], _):
         write_file(machine.root / STATE, "DEGRADED\n")
         for _ in range(2):
             nodes, attention = await health(world)
@@ -126,7 +137,7 @@ async def test_a_degraded_pool_counts_and_one_that_cannot_be_read_is_not_well(tm
 
 
 async def test_nodes_that_refuse_provd_are_unknown_and_silent_ones_are_offline(tmp_path):
-    async with cluster_of(tmp_path, 2, 3) as (world, machines, _):
+    async with all_online(cluster_of(tmp_path, 2, 3)) as (world, machines, _):
         assert (await health(world))[0].keys() == {"pve2", "pve3"}
         world.set_faults(broken_paths=["/cluster/status"])
         await until_notified(world, *[Event.NODE_UNCHECKED] * 2)
@@ -142,7 +153,7 @@ async def test_nodes_that_refuse_provd_are_unknown_and_silent_ones_are_offline(t
 
 
 async def test_a_single_node_confirms_its_new_certificate_over_ssh(tmp_path):
-    async with cluster_of(tmp_path, 2) as (world, _, _):
+    async with all_online(cluster_of(tmp_path, 2)) as (world, _, _):
         with world.cluster.edit() as state:
             state.faults.peer_other_cert = ["pve2"]
         await world.call("POST", "/api/cluster")
@@ -153,7 +164,7 @@ async def test_a_single_node_confirms_its_new_certificate_over_ssh(tmp_path):
 
 
 async def test_a_single_node_without_quorum_needs_attention(tmp_path):
-    async with cluster_of(tmp_path, 2) as (world, _, _):
+    async with all_online(cluster_of(tmp_path, 2)) as (world, _, _):
         await health(world)
         with world.cluster.edit() as state:
             state.faults.peer_no_quorum = True
@@ -162,7 +173,7 @@ async def test_a_single_node_without_quorum_needs_attention(tmp_path):
 
 
 async def test_a_death_that_cannot_be_saved_is_not_hidden(tmp_path):
-    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], _):
+    async with all_online(cluster_with(tmp_path, 3, members=2)) as (world, [machine], _):
         await health(world)
         resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (1, -1))
         await world.power_off(machine)
@@ -173,7 +184,7 @@ async def test_a_death_that_cannot_be_saved_is_not_hidden(tmp_path):
 
 
 async def test_a_maintenance_does_not_excuse_a_lost_quorum(tmp_path):
-    async with cluster_with(tmp_path, 3, members=1) as (world, [machine], _):
+    async with all_online(cluster_with(tmp_path, 3, members=1)) as (world, [machine], _):
         await run(world, "/api/hosts/1/maintenance")
         await world.power_off(machine)
         nodes, attention = await health(world)
