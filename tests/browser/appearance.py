@@ -48,6 +48,10 @@ STICKING_OUT = """() => {
     });
     return [`${scrollWidth} px wide`, ...out.map((it) => `sticks out: ${it.outerHTML.slice(0, 120)}`)];
 }"""
+HIDDEN_ACTIONS = """() => [...document.querySelectorAll(".wide:has(td button)")]
+    .filter((it) => it.scrollWidth > it.clientWidth)
+    .map((it) => `a table with buttons scrolls: ${it.ariaLabel}`)"""
+"""On a phone, the buttons would be out of sight, or cover the values."""
 
 
 @frozen
@@ -77,6 +81,8 @@ class Screenshots:
             page.emulate_media(color_scheme=theme)  # type: ignore[arg-type]
             found = page.evaluate(STICKING_OUT)
             found += ["something moves"] * (page.evaluate(MOVING) > 0)
+            if width == min(SCREENS):
+                found += page.evaluate(HIDDEN_ACTIONS)
             if width in ENDS:
                 found += violations(page, ALL_RULES if theme == THEMES[0] else COLOURS)
             picture = self.directory / f"{re.sub(r'[^a-z0-9]+', '-', name)}-{width}-{theme}.png"
