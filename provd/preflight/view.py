@@ -125,11 +125,15 @@ def report_view(report: PreflightReport, facts: Facts, steps: Sequence[str] = ()
         "restart_guests": facts.restart_guests,
         "steps": steps,
         "restore": facts.restoration.restore,
-        "untested": [Untested(check.name) for check in report.checks if check.needs_consent],
+        "untested": untested_parts(report.checks),
         "accept_untested": facts.accept_untested,
         "forecast": forecast_view(found, report) if (found := lists(facts)) else None,
         "checks": [preflight_check_view(check) for check in report.checks],
     }
+
+
+def untested_parts(checks: Sequence[Check]) -> Sequence[Untested]:
+    return [Untested(check.name) for check in checks if check.needs_consent]
 
 
 def given_up_view(report: PreflightReport) -> Sequence[GivenUpView]:

@@ -27,6 +27,7 @@ function request() {
     raid: system().raid || undefined,
     disks: disks(":checked").map((disk) => disk.value),
     new_cluster: value("new_cluster") || undefined,
+    accept_untested: new FormData(form).getAll("accept_untested"),
   };
 }
 
@@ -54,25 +55,28 @@ function showGesture() {
 }
 
 // Only these fields change the warnings.
-const subject = ({ inspection, address, filesystem, raid, disks }) => JSON.stringify([inspection, address, filesystem, raid, disks]);
+const subject = ({ inspection, address, filesystem, raid, disks, accept_untested: accepted }) =>
+  JSON.stringify([inspection, address, filesystem, raid, disks, accepted]);
 
-function showWarnings(checks) {
+function showWarnings({ checks = [], untested = [] }) {
   byId("add-warnings").replaceChildren(...checks.map(({ message, advice }) => {
     const note = element("p", { className: "note" });
     note.append(...prose(`${message} ${advice}`));
     return note;
   }));
   byId("add-subnet").hidden = !checks.some(({ name }) => name === "subnet");
+  byId("add-untested").hidden = !untested.length;
+  for (const box of byId("add-untested").querySelectorAll("input")) box.parentElement.hidden = !untested.includes(box.value);
 }
 
 async function check(wanted) {
   const mine = checked = subject(wanted);
-  let checks = [];
+  let report = {};
   try {
-    ({ checks } = await post(`${path}/install?dry_run=true`, wanted));
-    return checks;
+    report = await post(`${path}/install?dry_run=true`, wanted);
+    return report.checks;
   } finally {
-    if (mine === checked && byId("add-form")) showWarnings(checks);
+    if (mine === checked && byId("add-form")) showWarnings(report);
   }
 }
 

@@ -1,12 +1,14 @@
-"""File system, mirror and address on the page Add to cluster."""
+"""File system, mirror, address and consent on the page Add to cluster."""
+
+import re
 
 from playwright.sync_api import expect
 
 from browser.appearance import Screenshots
 from browser.conftest import Visit
-from browser.homelab import Homelab
+from browser.homelab import Homelab, open_homelab
 from browser.pages import open_page
-from endtoend.new_machine import inspect_beside_a_mirror, wipes
+from endtoend.new_machine import inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes
 
 
 def test_installs_a_mirror_on_the_disks_that_it_names(
@@ -53,3 +55,21 @@ def test_installs_a_mirror_on_the_disks_that_it_names(
     page.wait_for_url("**/ops/*")
     lab.do(lab.world.until, host, "installed", "first_boot", "joining", "ready")
     assert wipes(machine) == [1, 1, 0, 0]
+
+
+def test_asks_for_consent_only_to_what_is_untested_here(tmp_path, visit):
+    with open_homelab(tmp_path / "lab", members=1, trusted=True) as lab:
+        lab.start()
+        _, host = lab.do(inspect_beside_a_qdevice, lab.world)
+        page = visit(lab)
+        open_page(page, f"/hosts/{host['id']}/add")
+        consent = page.get_by_role("checkbox", name="was not tested on real systems")
+        expect(consent).to_have_accessible_name(re.compile("QDevice"))
+        expect(page.locator("#add-warnings")).to_contain_text("accept the risk")
+
+        consent.check()
+        expect(page.locator("#add-warnings")).not_to_contain_text("accept the risk")
+        expect(consent).to_be_checked()
+        page.get_by_role("button", name="Install").click()
+        page.wait_for_url("**/ops/*")
+        page.close()

@@ -1,7 +1,8 @@
-"""An inspected machine beside a member that has a ZFS mirror."""
+"""Inspected machines, and the clusters that they are to join."""
 
 from attrs import evolve
 
+from deploy.lab.cluster import qdevice
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk
 from deploy.lab.machine.machine import Machine
@@ -25,11 +26,23 @@ async def inspect_beside_a_mirror(world: World) -> tuple[Machine, Json]:
     )
     machine = world.machine(2, disks=(*equal, evolve(last, size=2 << 40)))
     write_data(machine, SLOTS[0], Kind.ZFS, "<b>tank</b>")
+    return machine, await _inspect(world, machine)
+
+
+async def inspect_beside_a_qdevice(world: World) -> tuple[Machine, Json]:
+    """Returns a fourth machine for a cluster of three with a QDevice, and its host."""
+    await world.more_members(3)
+    qdevice.set_up(world.cluster)
+    machine = world.machine(4)
+    return machine, await _inspect(world, machine)
+
+
+async def _inspect(world: World, machine: Machine) -> Json:
     host = await world.register(machine, hostname="new")
     inspection = await world.call("POST", f"/api/hosts/{host['id']}/inspect", expect=202)
     world.power_on(machine)
     assert (await world.until_over(inspection))["outcome"] == "done"
-    return machine, host
+    return host
 
 
 def wipes(machine: Machine) -> list[int]:

@@ -6,13 +6,14 @@ from typing import Annotated, TypedDict
 from attrs import frozen
 from quart import Blueprint, Response, g
 
+from provd.domain.cluster.untested import Untested
 from provd.domain.errors import NotFound
 from provd.domain.hosts import Host, HostId, Mac, OperationId, StaticAddress
 from provd.domain.installation.root_system import RootSystem, choices
 from provd.domain.machines.inspection import Inspection
 from provd.domain.operations import Operation, Outcome
 from provd.operations.onboarding.add_machine import InstallRequest
-from provd.preflight.view import PreflightCheckView, preflight_check_view
+from provd.preflight.view import PreflightCheckView, preflight_check_view, untested_parts
 from provd.store import activity
 from provd.store.machines import inspections
 from provd.web.daemon_parts import Parts
@@ -55,6 +56,8 @@ class InstallCheckView(TypedDict):
     """None: a check says what is wrong with the request."""
     checks: Sequence[PreflightCheckView]
     """Those that are not OK. `subnet` is about an address outside the network of the inspection."""
+    untested: Sequence[Untested]
+    """The parts that need your consent, in `accept_untested` of the request."""
 
 
 class InspectionView(TypedDict):
@@ -122,6 +125,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             return {
                 "system": _system_view(system) if system is not None else None,
                 "checks": [preflight_check_view(one) for one in checks],
+                "untested": untested_parts(checks),
             }
         return accepted(await parts.machine_adder.install(host_id, body, g.actor))
 
@@ -141,6 +145,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             troubles=parts.store.read(lambda db: activity.troubles(db, current[0].id, 3)) if current else (),
             has_booted=bool(current and _has_booted(parts, host, current[0])),
             has_power=bool(parts.power.drivers(host)),
+            untested=list(Untested),
             joins=parts.cluster_access.joins(host),
             can_create=not parts.cluster_access.exists
             and created is None

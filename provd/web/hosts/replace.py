@@ -18,7 +18,13 @@ from provd.operations.replace import options_of
 from provd.preflight.preflight import PreflightReport
 from provd.preflight.replacement.facts import ReplacementFacts, ReplaceRequest
 from provd.preflight.replacement.old_machine import votes_to_lower
-from provd.preflight.view import ForecastView, PreflightCheckView, forecast_view, preflight_check_view
+from provd.preflight.view import (
+    ForecastView,
+    PreflightCheckView,
+    forecast_view,
+    preflight_check_view,
+    untested_parts,
+)
 from provd.profile.restore import network
 from provd.store import hosts
 from provd.store.cluster import member_machines, snapshots
@@ -127,7 +133,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
         "needs_word": not is_alive and facts.life.power is not PowerState.OFF and not facts.last_node,
         "last_node": facts.last_node is not None and not is_alive and not facts.last_node.running,
         "needs_lower_votes": facts.cluster is not None and bool(votes_to_lower(facts.cluster, facts.name)),
-        "untested": [Untested(one.name) for one in report.checks if one.needs_consent],
+        "untested": untested_parts(report.checks),
         "steps": [row.title for row in plan],
     }
 

@@ -3,8 +3,8 @@
 import shlex
 
 from endtoend.command import provd
-from endtoend.new_machine import inspect_beside_a_mirror, wipes
-from endtoend.world import Json, World
+from endtoend.new_machine import inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes
+from endtoend.world import Json, World, open_world
 
 MIRROR = {"filesystem": "zfs", "raid": "raid1"}
 
@@ -79,3 +79,17 @@ async def test_a_configured_file_system_comes_before_that_of_the_members(world: 
     await world.call("PATCH", f"/api/hosts/{host['id']}", {"options": {"filesystem": "xfs"}})
     proposal = (await world.call("GET", f"/api/hosts/{host['id']}/inspection"))["proposal"]
     assert (proposal["system"]["label"], proposal["disks"]) == ("xfs on one disk", ["S6B0NX1"])
+
+
+async def test_a_fourth_node_beside_a_qdevice_needs_consent(tmp_path) -> None:
+    async with open_world(tmp_path, members=1, trusted=True) as world:
+        await world.start()
+        machine, _ = await inspect_beside_a_qdevice(world)
+        command = ("host", "install", "new", "--yes", "--wait")
+        refused = await provd(*command, config=world.lab.configuration)
+        assert (refused.status, "--accept-untested qdevice" in " ".join(refused.err.split())) == (3, True)
+        assert machine.wipes() == 0
+
+        done = await provd(*command, "--accept-untested", "qdevice", config=world.lab.configuration)
+        assert done.status == 0, done
+        assert world.cluster.read().nodes["new"].qdevice
