@@ -4,7 +4,13 @@ import ast
 import re
 from pathlib import Path
 
+import click
 import pytest
+
+from provd.cli.commands import provd
+from provd.web.app import create_app
+from provd.web.http.openapi import document
+from web.conftest import parts  # noqa: F401
 
 ROOT = Path(__file__).parents[1]
 OLD_WORDS = re.compile(
@@ -55,6 +61,23 @@ def test_no_text_has_an_old_word(pattern, read):
     files = [file for file in ROOT.glob(pattern) if file.name != "glossary.md"]
     assert files
     assert [(file.name, one) for file in files for text in read(file) for one in old_words(text)] == []
+
+
+def descriptions(value):
+    for key, one in value.items() if isinstance(value, dict) else enumerate(value):
+        if isinstance(one, dict | list):
+            yield from descriptions(one)
+        elif key in ("help", "description", "summary") and one:
+            yield one
+
+
+async def test_no_docstring_that_users_read_has_an_old_word(parts):  # noqa: F811
+    """In the help of the commands, and in the reference of the API."""
+    with click.Context(provd) as context:
+        commands = context.to_info_dict()
+    for texts in (list(descriptions(commands)), list(descriptions(document(create_app(parts), "")))):
+        assert len(texts) > 100
+        assert [one for text in texts for one in old_words(text)] == []
 
 
 def test_finds_old_words():

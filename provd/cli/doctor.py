@@ -85,7 +85,7 @@ def router_settings(client: Client, name: str) -> str:
 def report(client: Client, operation: str | None, output: Path | None, yes: bool) -> None:
     """Write one text file for a fault report, without secrets.
 
-    It has the versions, the doctor's results, and an operation with its boot trail, hardware and logs.
+    It has the versions, the doctor's results, and an operation with its boot progress, hardware and logs.
     OPERATION is a number, or the name of a host for its latest one. The default is the newest that failed,
     else the newest. If provd does not run, the file has what can be read without it.
     """

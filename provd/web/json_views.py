@@ -57,7 +57,7 @@ class NodeHealthView(TypedDict):
     needs_restart: bool
     """Now, or after those updates."""
     settings_saved_at: Time | None
-    """When its newest readable snapshot was last known to be current."""
+    """When its newest readable saved settings were last known to be current."""
 
 
 class HostView(TypedDict):

@@ -260,7 +260,7 @@ class SnapshotView(TypedDict):
     ha_services: int | None
     members: Sequence[MemberView]
     remembered: Sequence[RememberedView]
-    """Members with which provd can reach the cluster."""
+    """Nodes with which provd can reach the cluster."""
     checks: Sequence[CheckView]
 
 

@@ -52,7 +52,7 @@ class ReplaceRequest:
     start_restored: bool = False
     """Start those guests, unless their backups lack a volume."""
     snapshot: int | None = None
-    """The ID of the snapshot to restore. Default: the newest."""
+    """The ID of the saved settings to restore. Default: the newest."""
     restore: Restore | None = None
     """What the node gets back. Default: `everything`, or the choice of an attempt that is not complete."""
     accept_untested: tuple[Untested, ...] = ()

@@ -81,7 +81,7 @@ class ReplacementView(TypedDict):
     snapshot_at: Time | None
     restore: Restore
     forecast: ForecastView | None
-    """What comes back from the snapshot, and what does not."""
+    """What comes back from the saved settings, and what does not."""
     cards: Sequence[CardMappingView]
     """Empty for the same machine."""
     new_cards: Mapping[str, str]

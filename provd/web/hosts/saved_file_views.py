@@ -21,7 +21,7 @@ class FileSourceView(TypedDict):
     kind: Literal["archive", "snapshot"]
     taken_at: Time
     operation_id: OperationId | None
-    """The operation that took it. null: it is a regular snapshot."""
+    """The operation that saved it. null: these are regular saved settings."""
     expires_at: Time | None
     """Of an archive."""
     files: int | None
@@ -29,12 +29,12 @@ class FileSourceView(TypedDict):
     size: int | None
     """Of an archive, in bytes."""
     damaged: bool
-    """Of a snapshot, when it was read last."""
+    """Of saved settings, when they were read last."""
 
 
 class FileSourceList(TypedDict):
     sources: Sequence[FileSourceView]
-    """The archives, then the snapshots, each newest first."""
+    """The archives, then the saved settings, each newest first."""
     error: str | None
     """Why the archives cannot be listed."""
 
@@ -68,7 +68,7 @@ class SavedFileListing(TypedDict):
     entries: Sequence[SavedFileView]
     """Directly in the folder, by name."""
     others: Sequence[OtherCopyView]
-    """The other archives and the newest snapshot, if they have the folder or another version of the file."""
+    """Other archives and the newest saved settings that have the folder, or another version of the file."""
     next: str | None
     """The path of the next page."""
 

@@ -23,9 +23,9 @@ class SavedSnapshotView(TypedDict):
     pinned: bool
     """The host is being restored from it."""
     changes: Sequence[str]
-    """Since the regular snapshot before it."""
+    """Since the regular saved settings before these."""
     lost: Sequence[str]
-    """The essential files of the regular snapshot before it that it does not have."""
+    """The essential files that these lack, and that the regular saved settings before them had."""
     held: bool
     """It is kept longer, because the one after it has lost essential files."""
     damaged: bool
@@ -37,7 +37,7 @@ class SavedSnapshotList(TypedDict):
     archives: Sequence[FileSourceView]
     """Of its rebuilds, newest first."""
     checked_at: Time | None
-    """When the host was last found to be as in its newest regular snapshot."""
+    """When the host was last found to be as in its newest regular saved settings."""
     error: str | None
     """Why the last attempt failed."""
     paused: str | None

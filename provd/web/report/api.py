@@ -29,7 +29,7 @@ def blueprint(parts: Parts) -> Blueprint:
             str | None, "A number, or a host's name. Default: the newest that failed, else the newest."
         ] = None,
     ) -> Annotated[Response, Media("text/plain")]:
-        """Download a fault report: versions, doctor, and an operation with its boot trail and logs.
+        """Download a fault report: versions, doctor, and an operation with its boot progress and logs.
 
         It has no secrets, but host names, addresses and serial numbers. If the doctor has no recent
         results, provd checks again, without test packet and power drivers.
