@@ -27,6 +27,9 @@ from provd.system.ssh import connect
 SOON, EVERY = 3.0, 300.0
 """Seconds until the first check, and between checks. After an incomplete one, the next one is sooner."""
 
+AGAIN = 15.0
+"""Seconds until a second check after an operation. The nodes publish the state of their guests every 10 s."""
+
 SURVEY_SECONDS = 90.0
 """Time limit for a survey. A member that hangs takes 30 seconds, before another one is used."""
 
@@ -109,23 +112,24 @@ class ClusterMonitor:
             if not self.can_check:
                 await changed.wait()
         await trio.sleep(SOON)
-        failures = 0
+        failures, pause = 0, EVERY
         while True:
+            before = self._fleet.store.read_cached(departures.affected)
             if not self.busy:
                 snapshot = await self.look()
                 failures = 0 if snapshot.complete else failures + 1
                 if self._learn and snapshot.survey is not None and snapshot.survey.cluster is not None:
                     await self._learn(snapshot.survey.cluster)
-            with trio.move_on_after(min(retry_delay(failures), EVERY) if failures else EVERY) as self._pause:
-                await self._members_changed()
+            with trio.move_on_after(min(retry_delay(failures), pause) if failures else pause) as self._pause:
+                await self._members_changed(before)
+            pause = EVERY if self._pause.cancelled_caught else AGAIN
 
     def hurry(self) -> None:
         """End the pause before the next periodic check."""
         self._pause.cancel(reason="a node went offline or came back")
 
-    async def _members_changed(self) -> None:
+    async def _members_changed(self, before: frozenset[str]) -> None:
         """Wait until an operation has changed the members of the cluster, or their guests."""
-        before = self._fleet.store.read_cached(departures.affected)
         while True:
             changed = self._fleet.change_signal.next()
             changing = self._fleet.store.read_cached(departures.affected)

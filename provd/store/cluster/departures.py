@@ -107,11 +107,13 @@ def changing(db: Db, *, except_for: OperationId | None = None) -> frozenset[str]
 
 
 def affected(db: Db) -> frozenset[str]:
-    """Like `changing`, and the members that running operations update, empty or fill."""
+    """Like `changing`, and the members that running operations update, empty, fill or recover."""
     rows = db.execute(
         """SELECT node FROM departures JOIN operations ON id = operation_id
-            WHERE outcome IS NULL AND stage = ?""",
-        (Stage.ASKED,),
+            WHERE outcome IS NULL AND stage = ?
+            UNION
+           SELECT hostname FROM operations WHERE outcome IS NULL AND kind = ?""",
+        (Stage.ASKED, Kind.GUESTS),
     )
     return frozenset(row["node"] for row in rows) | changing(db)
 
