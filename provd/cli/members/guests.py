@@ -16,7 +16,7 @@ _FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore
 @host_argument
 @click.option("--start", type=int, multiple=True, metavar="VMID", help="Start it, also after --restore.")
 @click.option(
-    "--restore", type=int, multiple=True, metavar="VMID", help="Restore its newest verified backup."
+    "--restore", type=int, multiple=True, metavar="VMID", help="Restore its newest suitable backup."
 )
 @click.option("--from-replica", type=int, multiple=True, metavar="VMID", help="Start it from its replica.")
 @click.option("--dismiss", type=int, multiple=True, metavar="VMID", help="Take it off the list for good.")

@@ -65,7 +65,7 @@ def _parse_cards(_context: click.Context, _option: click.Parameter, pairs: tuple
     type=int,
     multiple=True,
     metavar="VMID",
-    help="Restore this guest from its newest verified backup. Can be repeated.",
+    help="Restore this guest from its newest suitable backup. Can be repeated.",
 )
 @click.option("--start-restored", is_flag=True, help="Start the restored guests.")
 @click.option(

@@ -172,7 +172,7 @@ def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
         sentences.append(f"{replica.node} has a replica that is {_age(replica.at, at)} old.")
         sentences += [*_lacking("The replica", guest.replica_lacks), *guest.start_obstacles]
     if backup is not None and fate is not Fate.KEPT_DISK:
-        sentences.append(f"Its newest verified backup is {_age(backup.at, at)} old: {backup.volume}.")
+        sentences.append(f"Its newest suitable backup is {_age(backup.at, at)} old: {backup.volume}.")
         sentences += [*_lacking("The backup", guest.backup_lacks), obstacle]
     if fate is not Fate.KEPT_DISK:
         sentences += _doubts(guest, fate)

@@ -20,7 +20,7 @@ class GuestOrder:
     vmid: int
     action: GuestAction
     backup: str = ""
-    """The volume ID for `restore`. Default: the newest verified backup at that time."""
+    """The volume ID for `restore`. Default: the newest suitable backup at that time."""
     start: bool = False
     """Start it after `restore`."""
     without: tuple[str, ...] = ()
