@@ -51,6 +51,12 @@ def test_follows_the_members_with_blank_disks_only(
     assert (proposal.system.label, tuple(proposal.disks)) == (label, tuple(inspected(proposed).disks))
 
 
+def test_a_configured_mirror_gets_matching_disks_if_there_are_any() -> None:
+    mirror = RootSystem.mirrored("zfs")
+    for has, proposed in (("small a b", "a b"), ("a hdd hdd", "hdd hdd"), ("a hdd", "a hdd"), ("a data", "")):
+        assert tuple(propose(mirror, [], inspected(has)).disks) == inspected(proposed).disks
+
+
 def test_offers_a_mirror_only_with_two_disks_and_always_the_configured_system() -> None:
     raidz = RootSystem("zfs", "raidz-1", 3)
     assert {one.count for one in choices(XFS, inspected("a"))} == {1}

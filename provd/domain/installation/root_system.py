@@ -2,7 +2,6 @@
 
 from collections import Counter
 from collections.abc import Sequence
-from itertools import pairwise
 
 from attrs import frozen
 
@@ -70,14 +69,7 @@ def propose(configured: RootSystem, members: Sequence[Layout], inspection: Inspe
     if redundant * 2 < count:
         return Proposal(single, inspection.proposal(1), f"{reason}.")
     reason += " on redundant disks"
-    blank = inspection.blank_disks
-    for pair in pairwise(blank):
-        if pair[0].rotational == pair[1].rotational and have_similar_sizes(*pair):
-            return Proposal(RootSystem.mirrored(filesystem), pair, f"{reason}.")
+    if pair := inspection.matching(2):
+        return Proposal(RootSystem.mirrored(filesystem), pair, f"{reason}.")
     reason += ", but this machine has no two blank disks of the same kind and size."
     return Proposal(single, inspection.proposal(1), reason)
-
-
-def have_similar_sizes(smaller: Disk, larger: Disk) -> bool:
-    """Whether the installer puts them into one ZFS mirror or RAIDZ."""
-    return smaller.size >= 0.9 * larger.size

@@ -43,12 +43,26 @@ class Inspection:
         blank = (disk for disk in self.disks if disk.blank and not disk.usb and not is_card(disk.device))
         return sorted(blank, key=lambda one: (one.rotational, one.size))
 
+    def matching(self, count: int) -> Sequence[Disk]:
+        """The smallest blank disks of one kind and size. Empty: there are too few."""
+        blank = self.blank_disks
+        for start in range(len(blank) - count + 1):
+            disks = blank[start : start + count]
+            if disks[0].rotational == disks[-1].rotational and have_similar_sizes(disks[0], disks[-1]):
+                return disks
+        return ()
+
     def proposal(self, count: int) -> Sequence[Disk]:
-        """The smallest blank disks. Empty: there are too few."""
-        return self.blank_disks[:count] if len(self.blank_disks) >= count else ()
+        """Matching disks, or else the smallest blank ones. Empty: there are too few."""
+        return self.matching(count) or (self.blank_disks[:count] if len(self.blank_disks) >= count else ())
 
     def candidates(self, count: int) -> Sequence[Disk]:
         """The proposal, or else all internal disks if there is no choice. Those can have data."""
         internal = [disk for disk in self.disks if not disk.usb]
         has_no_choice = len(internal) == count and not any(is_card(disk.device) for disk in internal)
         return self.proposal(count) or (internal if has_no_choice else ())
+
+
+def have_similar_sizes(smaller: Disk, larger: Disk) -> bool:
+    """Whether the installer puts them into one ZFS mirror or RAIDZ."""
+    return smaller.size >= 0.9 * larger.size

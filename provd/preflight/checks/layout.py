@@ -8,8 +8,8 @@ from provd.domain.disks.contents import content
 from provd.domain.installation.disk_options import options_key
 from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.installation.layout import ENCRYPTED, Layout
-from provd.domain.installation.root_system import have_similar_sizes
 from provd.domain.machines.hardware import Disk
+from provd.domain.machines.inspection import have_similar_sizes
 from provd.preflight.facts import Facts, listed
 
 LOCAL_STORAGE = {"lvm": "local-lvm", "zfs": "local-zfs", "btrfs": "local-btrfs"}
