@@ -132,9 +132,10 @@ def cancel(client: Client, operations: tuple[str, ...], yes: bool, output: str) 
 
 
 def cancel_operation(client: Client, number: int, yes: bool, output: str) -> None:
-    for sentence in client.get(f"/api/operations/{number}/progress")["undo"]:
-        click.echo(f"- {sentence}", err=True)
-    confirm(f"Cancel operation {number}?", yes)
+    if client.get(f"/api/operations/{number}")["outcome"] is None:
+        for sentence in client.get(f"/api/operations/{number}/progress")["undo"]:
+            click.echo(f"- {sentence}", err=True)
+        confirm(f"Cancel operation {number}?", yes)
     cancelled = client.post(f"/api/operations/{number}/cancel")
     if output == "json":
         print_json(cancelled)

@@ -136,6 +136,8 @@ def _put_back(context: Context, former: FormerHost, change: Change) -> None:
 def _on_early_cancel(context: Context) -> Iterator[str]:
     if (former := _to_put_back(context)) is not None:
         yield f"{context.node} gets its former machine ({former.mac}), disks and power drivers back."
+        if replacement_of(context).revival is None:
+            yield "That holds until its old system is locked out of the cluster, which provd does next."
 
 
 def _change_machine(context: Context, change: Change, machine: NewMachine) -> None:

@@ -77,6 +77,11 @@ async def test_an_old_system_that_returns_late_ends_the_replacement(tmp_path, mo
     async with held_replacement(tmp_path, **request) as (world, machine, host, operation):
         path = f"/api/hosts/{host['id']}"
         assert (await world.host(host))["mac"] == spare
+        undo = " ".join((await world.call("GET", f"/api/operations/{operation['id']}/progress"))["undo"])
+        assert ("until its old system is locked out" in undo, "stays locked out" in undo) == (
+            step == "renew_key",
+            step == "remove_dead",
+        )
         await world.power_on_member(machine)
         held.unlink()
         assert "runs again" in (await world.until_over(operation))["cause"]

@@ -43,6 +43,8 @@ async def test_a_restored_copy_does_not_erase_a_finished_host(world: World) -> N
     assert (await world.operation(operation))["outcome"] == "cancelled"
     again = await provd("operation", "resume", str(operation["id"]), "--yes", config=config)
     assert (again.status, again.err) == (1, f"Error: Operation {operation['id']} is not paused\n")
+    again = await provd("operation", "cancel", str(operation["id"]), config=config)
+    assert (again.status, "has already ended" in again.err) == (1, True), "without a question"
 
 
 async def test_backup_and_restore(world: World) -> None:
