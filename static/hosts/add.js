@@ -54,9 +54,8 @@ function showGesture() {
   setText(byId("add-erases").querySelector("code"), name);
 }
 
-// Only these fields change the warnings.
-const subject = ({ inspection, address, filesystem, raid, disks, accept_untested: accepted }) =>
-  JSON.stringify([inspection, address, filesystem, raid, disks, accepted]);
+// The name of a new cluster changes no warning.
+const subject = (wanted) => JSON.stringify({ ...wanted, new_cluster: undefined });
 
 function showWarnings({ checks = [], untested = [] }) {
   byId("add-warnings").replaceChildren(...checks.map(({ message, advice }) => {

@@ -5,7 +5,7 @@ import shlex
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.errors import WrongUse
+from provd.cli.errors import Blocked, WrongUse
 from provd.cli.members.forecast import untested_option
 from provd.cli.operations import finish
 from provd.cli.output import (
@@ -145,6 +145,9 @@ def install(
     if force:
         request["force"] = request["hostname"].lower()
     report = client.post(f"/api/hosts/{host_id}/install", request, dry_run="true")
+    is_blocked = any(one["result"] == "blocked" for one in report["checks"])
+    if is_blocked and not (force or new_cluster or yes):  # With these, the daemon decides.
+        raise Blocked(f"Blocked: {request['hostname']} cannot be installed like this.", report["checks"])
     print_checks(report["checks"], err=True)
     system = report["system"]
     if not filesystem and found["proposal"]["reason"] and system != found["proposal"]["system"]:
@@ -166,7 +169,7 @@ def _choose(found: Json, keys: tuple[str, ...]) -> list[Json]:
     chosen = keys or [key for key, disk in by_key.items() if disk["selected"] and disk["contents"] == []]
     if not chosen or any(key not in by_key for key in chosen):
         listed = "; ".join(f"{key}: {described(disk)}, {contents(disk)}" for key, disk in by_key.items())
-        typo = "".join(f"There is no disk {key}. " for key in chosen if key not in by_key)
+        typo = "".join(f"No disk has the key {key}. " for key in chosen if key not in by_key)
         has = listed or "no disk"
         raise WrongUse(f"{typo}Select the disk to erase with --disk KEY. The machine has: {has}")
     return [by_key[key] for key in chosen]

@@ -125,6 +125,7 @@ class MachineAdder:
         inspection = self.fleet.store.read(lambda db: _shown(db, host, request.inspection))
         _check_disks(inspection, request.disks)
         facts = await self.rebuilds.preflight.collect(host_id, options=self._options(host, request))
+        self.fleet.store.read(lambda db: _check_free(db, host, request))
         facts = evolve(facts, accept_untested=request.accept_untested)
         checks = [
             evolve(one, advice=one.advice.replace(CHOOSE, "Choose another file system, or other disks."))

@@ -62,6 +62,15 @@ async def test_wrong_choices_are_shown_before_the_start(world: World) -> None:
     unequal = MIRROR | {"disks": ["S6B0NX1", "S6B0NX3"]}
     assert "sizes differ by more than 10%" in await warnings(**unequal)
     await world.call("POST", f"{path}/install", request | unequal, expect=409)
+    # The command asks no question to which yes would be refused.
+    for words, status, reason in (
+        (("--name", "pve1"), 2, "another machine is called pve1"),
+        (("--filesystem", "zfs", "--raid", "raid1"), 3, "cannot be installed like this"),
+        (("--disk", "/dev/nvme1n1"), 2, "no disk has the key /dev/nvme1n1"),
+    ):
+        refused = await provd("host", "install", "new", *words, config=world.lab.configuration)
+        said = " ".join(refused.err.lower().split())
+        assert (refused.status, reason in said, "continue?" in said) == (status, True, False), said
     stripe = {"filesystem": "zfs", "disks": ["S6B0NX1", "S6B0NX2"]}
     twice = MIRROR | {"disks": ["S6B0NX1", "S6B0NX1"]}
     for wrong in (MIRROR, stripe, twice, {"raid": "raid1"}, {"filesystem": "ntfs"}):
