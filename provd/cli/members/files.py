@@ -3,6 +3,7 @@
 import os
 import shlex
 import sys
+from datetime import date, datetime
 from pathlib import Path
 from typing import IO
 
@@ -34,7 +35,7 @@ VERIFY_SECONDS = 900.0
     "--from",
     "source",
     metavar="SOURCE",
-    help="A name such as settings-12, or archive or settings for the newest one that has PATH.",
+    help="A day such as 2026-03-14, a name such as settings-12, or archive or settings for the newest one.",
 )
 @click.option("-d", "--download", is_flag=True, help="Save it in this directory; a folder as a tar.gz file.")
 @click.option("--to", metavar="FILE", help="Download it to this file or directory; - for stdout.")
@@ -61,7 +62,7 @@ def files(
 
     Without PATH, it lists the archives and saved settings. PATH comes from the newest archive that has it,
     else from the newest saved settings. To get a file back:
-    provd host files pve1 /opt/app/config.yml --download
+    provd host files pve1 /etc/hosts --download
     """
     download, diff = download or to is not None, diff or against is not None
     if download and diff:
@@ -70,6 +71,7 @@ def files(
         raise WrongUse("Give the PATH of a file or folder, such as /etc/hosts")
     api = f"/api/hosts/{client.host(host)['id']}/files"
     wanted = f"/{escaped(unescaped(path or ''))}"
+    source, against = (one and _named(client, api, one) for one in (source, against))
     if diff:
         found, show = (
             client.get(f"{api}/changes", path=wanted, source=source, against=against),
@@ -91,6 +93,20 @@ def files(
         print_json(found)
     else:
         show(found)
+
+
+def _named(client: Client, api: str, text: str) -> str:
+    """A number is the ID of saved settings. A day means the last ones until its end, in local time."""
+    if text.isdecimal():
+        return f"settings-{text}"
+    try:
+        day = date.fromisoformat(text)
+    except ValueError:
+        return text
+    for one in client.get(f"{api}/sources")["sources"]:
+        if one["kind"] == "snapshot" and datetime.fromisoformat(one["taken_at"]).astimezone().date() <= day:
+            return _name(one)
+    raise Failed(f"provd has no saved settings of {day} or before")
 
 
 def _name(source: Json) -> str:
@@ -116,7 +132,7 @@ def _print_sources(found: Json) -> None:
         for one in found["sources"]
     ]
     print_table(
-        ("source", "taken", "for", "files", "size", "expires"), rows, none="There are no saved files."
+        ("source", "saved", "for", "files", "size", "expires"), rows, none="There are no saved files."
     )
     for one in found["sources"]:
         if one["damaged"]:

@@ -109,7 +109,10 @@ async def find(
             return listing
     where = label_of(among[0]) if len(among) == 1 else "the saved files"
     similar = listed([f"/{escaped(one)}" for one in await _named_like(files, among, path)], MOST_SIMILAR)
-    raise NotFound(f"/{escaped(path)} is not in {where}" + (similar and f". These have its name: {similar}"))
+    hint = similar and f". These have its name: {similar}"
+    if not hint and path.partition("/")[0] != "etc" and "archive" not in map(kind_of, among):
+        hint = ". Saved settings have the configuration. Other files are only in the archive of a rebuild"
+    raise NotFound(f"/{escaped(path)} is not in {where}{hint}")
 
 
 async def _named_like(files: SavedFiles, among: Sequence[Saved], path: str) -> Sequence[str]:

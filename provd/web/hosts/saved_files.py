@@ -109,7 +109,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             if path or source:
                 listing = await listing_view(files, host, path or "/", source, after or "", PAGE_ROWS)
             if path and listing and listing["entry"]["type"] != "folder":
-                changes = await changes_view(files, host, path, listing["source"]["name"], against)
+                changes = await changes_view(files, host, path, source and listing["source"]["name"], against)
         except (NotFound, StoreError) as exc:
             error = str(exc)
         kept = sources_view(files, host)

@@ -4,6 +4,7 @@ import io
 import sqlite3
 import tarfile
 from contextlib import closing
+from datetime import datetime
 from functools import partial
 from urllib.parse import urlencode
 
@@ -18,6 +19,7 @@ from provd.domain.lifecycle import State
 from provd.domain.roles import Role
 from provd.profile.restore.archive import Entry, encode
 from provd.profile.saved import changes, reading
+from provd.store.database import timestamp
 from provd.web.http import server
 from provd.web.http.request_security import class_of
 from saved_files import ODD_NAMES, add_archive, add_examples, add_snapshot
@@ -182,7 +184,10 @@ async def test_the_page_shows_names_and_content_as_text(parts, host):
     for query, text in (
         ("path=/srv", '"<b>x'),
         ("path=/etc/hosts&against=snapshot-1", "nas\\x1b[2J<b>"),
+        ("path=/etc/hosts", "Changes from saved settings 1 to saved settings 2"),
+        ("path=/etc/hosts&source=snapshot-3", "No changes."),
         ("path=/<b>", "/<b> is not in the saved files"),
+        ("path=/srv&source=snapshot", "only in the archive of a rebuild"),
         ("", "Archive 1"),
     ):
         assert text in Page(await html(parts, f"/hosts/1/files?{query}")).text
@@ -199,6 +204,24 @@ async def test_the_command_lists_compares_and_downloads(command, tmp_path):
     assert (file.read_text(), file.stat().st_mode & 0o777) == ("mine", 0o600)
     await command("/opt/app/config.yml", "-d", "--from", "snapshot", "--yes")
     assert file.read_text() == "default"
+
+
+async def test_the_command_takes_a_day_or_a_number_as_the_source(parts, command):
+    noons = [(timestamp(datetime(2026, 3, 7 * number, 12).astimezone()), number) for number in (1, 2, 3)]
+    await parts.store.write(
+        lambda db: db.executemany("UPDATE snapshots SET taken_at = ? WHERE id = ?", noons)
+    )
+    for source, number in (
+        ("2026-03-07", 1),
+        ("2026-03-13", 1),
+        ("2026-03-14", 2),
+        ("2027-01-01", 3),
+        ("2", 2),
+    ):
+        assert f"From settings-{number} of" in (await command("/etc/hosts", "--from", source)).output
+    assert "-10.0.0.1" in (await command("/etc/hosts", "--against", "2026-03-08")).output
+    for source in ("2026-03-06", "2026-02-30", "4"):
+        assert (await command("/etc/hosts", "--from", source)).exit_code == 1
 
 
 @pytest.mark.parametrize("path", ["/opt/app/config.yml", "/opt"])
