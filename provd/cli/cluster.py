@@ -3,7 +3,7 @@
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.errors import Blocked
+from provd.cli.errors import Blocked, raise_if_blocked
 from provd.cli.members.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.members.forecast import restore_option, untested_option
 from provd.cli.operations import finish
@@ -157,9 +157,7 @@ def print_renewal(found: Json, output: str) -> None:
 def check_hosts(client: Client, path: str, request: Json, verbose: bool) -> Json:
     """Check hosts before all of them are erased. Raises `Blocked`."""
     checked: Json = client.post(path, request, dry_run="true")
-    for report in checked["hosts"]:
-        if report["verdict"] == "blocked":
-            raise Blocked(report["message"], report["checks"])
+    raise_if_blocked(checked["hosts"])
     print_findings(checked["hosts"], verbose)
     return checked
 

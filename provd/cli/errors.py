@@ -48,6 +48,15 @@ class Blocked(click.ClickException):
         self.checks = checks
 
 
+def raise_if_blocked(reports: Sequence[Mapping[str, Any]]) -> None:
+    """With all checks of the first blocked host, and what else blocks the others."""
+    if blocked := [one for one in reports if one["verdict"] == "blocked"]:
+        checks = list(blocked[0]["checks"])
+        for report in blocked[1:]:
+            checks += [one for one in report["checks"] if one["result"] == "blocked" and one not in checks]
+        raise Blocked(" ".join(one["message"] for one in blocked), checks)
+
+
 class Unreachable(click.ClickException):
     """provd does not respond, or this user may not connect to it."""
 

@@ -6,7 +6,7 @@ import click
 import pytest
 
 from provd.cli.client import Json
-from provd.cli.errors import WrongUse
+from provd.cli.errors import Blocked, WrongUse, raise_if_blocked
 from provd.cli.members.confirmation import losses, print_findings
 from provd.cli.onboarding.root_login import with_login
 
@@ -79,3 +79,15 @@ def test_a_wrong_password_is_asked_again_on_a_terminal(monkeypatch: pytest.Monke
         with_login(login, send)
     monkeypatch.setattr(sys.stdin, "isatty", lambda: True)
     assert with_login(login, send) == {"password": "right", "second_factor": "123456"}
+
+
+def test_a_refusal_names_what_blocks_each_node():
+    def node(name, verdict, **results):
+        checks = [{"name": check, "result": result} for check, result in results.items()]
+        return {"verdict": verdict, "message": f"{name}.", "checks": checks}
+
+    first = node("pve1", "blocked", image="ok", quorum="blocked")
+    last = node("pve3", "blocked", boot="warning", quorum="blocked", guests="blocked")
+    with pytest.raises(Blocked, match=r"^pve1\. pve3\.$") as raised:
+        raise_if_blocked([first, node("pve2", "ok", ha="ok"), last])
+    assert [one["name"] for one in raised.value.checks] == ["image", "quorum", "guests"]

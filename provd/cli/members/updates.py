@@ -6,7 +6,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.cluster import print_renewal
-from provd.cli.errors import Blocked
+from provd.cli.errors import raise_if_blocked
 from provd.cli.members.confirmation import print_findings, print_summary, verbose_option
 from provd.cli.operations import finish
 from provd.cli.output import (
@@ -246,7 +246,7 @@ def maintenance(
         return
     request = {"restart_guests": restart_guests}
     report = client.post(path, request, dry_run="true")
-    _raise_if_blocked([report])
+    raise_if_blocked([report])
     print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
     if any(check["name"] == "quorum" and check["result"] != "ok" for check in report["checks"]):
         confirm(f"Empty {report['hostname']} anyway?", yes)
@@ -255,13 +255,7 @@ def maintenance(
 
 def show_plan(verb: str, reports: Sequence[Json], verbose: bool) -> None:
     """Raises `Blocked`."""
-    _raise_if_blocked(reports)
+    raise_if_blocked(reports)
     print_findings(reports, verbose)
     nodes = [f"{one['hostname']}: {(one.get('outlook') or one['pending'])['summary']}" for one in reports]
     print_summary({verb.capitalize(): nodes, "Erased": ["Nothing."]})
-
-
-def _raise_if_blocked(reports: Sequence[Json]) -> None:
-    for report in reports:
-        if report["verdict"] == "blocked":
-            raise Blocked(report["message"], report["checks"])
