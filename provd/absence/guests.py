@@ -142,7 +142,7 @@ def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | No
         messages, advice = [], []
         if stuck:
             messages.append(f"These guests cannot migrate to another node: {_reasons(stuck)}.")
-            advice.append("Change that, or migrate them yourself. Then check again.")
+            advice.append("To let them migrate, remove the cause, and check again.")
         if unallowed:
             messages.append(f"These guests must restart to migrate to another node: {_reasons(unallowed)}.")
             advice.append("Shut them down first." if absence.purpose is Purpose.REMOVAL else ALLOW_RESTART)

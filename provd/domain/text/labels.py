@@ -11,6 +11,7 @@ STATES: dict[str, str] = {
 """Of hosts, and of the health of nodes."""
 
 CHECKS = {
+    "leftovers": "unfinished",
     "member": "node",
     "members": "nodes",
     "snapshot": "saved settings",
