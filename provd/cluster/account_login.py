@@ -59,7 +59,8 @@ class AccountLogin:
         """Those that may get a password, in the order in which to ask them.
 
         These are the nodes that the cluster has listed last, unless provd has removed or is installing them.
-        One that is cut off from the others comes last, because it misses changes of the accounts.
+        One that is cut off misses changes of the accounts. It is left out while the others have quorum, and
+        comes last otherwise.
         """
         section = self.connection.section
         if section.existing_node is None:
@@ -77,6 +78,8 @@ class AccountLogin:
         )
         readings = self.store.read(node_readings.everyone)
         away = {name for name, reading in readings.items() if reading.contact is not Contact.ONLINE}
+        if any(one.contact is Contact.ONLINE and one.quorate for one in readings.values()):
+            usable = (one for one in usable if one.name.lower() not in away)
         return sorted(usable, key=lambda one: (one.name.lower() in away, one.address != configured.address))
 
     async def find(self, without: Collection[Candidate] = ()) -> LoginNode | None:

@@ -19,7 +19,7 @@ MEANINGS = {
     401: "the login has expired or is no longer valid",
     403: "the login has no permission for this",
     501: "this release of Proxmox VE does not support it",
-    595: "it cannot reach the node in question",
+    595: "it cannot reach the node in question, or its own pvedaemon",
     596: "the node in question is too slow, or has a new certificate that the others accept within a minute",
     599: "the node in question does not answer",
 }

@@ -178,12 +178,15 @@ async def test_skips_a_node_that_provd_removes_or_replaces(lab, kind, stage, nod
     assert lab.logins == [(node, "root@pam")] * 2
 
 
-async def test_a_node_that_is_cut_off_is_asked_last(lab):
+@pytest.mark.parametrize(("quorate", "asked"), [(True, ["pve2", "pve3"]), (False, ["pve2", "pve3", "pve1"])])
+async def test_a_node_that_is_cut_off_is_asked_last_and_only_without_quorum(lab, quorate, asked):
     """It would accept an account that the others have disabled."""
-    readings = {"pve1": Reading(contact=Contact.CUT_OFF), "pve2": Reading(contact=Contact.ONLINE)}
+    contacts = {"pve1": Contact.CUT_OFF, "pve2": Contact.ONLINE}
+    readings = {name: Reading(contact=contact, quorate=quorate) for name, contact in contacts.items()}
     await lab.parts.store.write(lambda db: node_readings.replace_all(db, readings))
     await lab.browser().sign_in()
     assert lab.logins == [("pve2", "root@pam")]
+    assert [one.name for one in AccountLogin(lab.parts.cluster_connection, lab.parts.store).nodes()] == asked
 
 
 async def test_a_node_that_cannot_check_passwords_is_passed_over(lab, monkeypatch):
