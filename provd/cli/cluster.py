@@ -184,13 +184,20 @@ def check(client: Client, output: str) -> None:
     if output == "json":
         print_json(found)
     else:
+        is_frozen = found.get("frozen", False)
         if found["members"]:
             rows = [
                 (
                     one["name"],
                     one["address"] or "?",
                     one["votes"],
-                    ("online" if one["online"] else click.style("offline", fg="red"))
+                    (
+                        "unknown"
+                        if is_frozen
+                        else "online"
+                        if one["online"]
+                        else click.style("offline", fg="red")
+                    )
                     + (", maintenance" if one["maintenance"] else ""),
                     one["release"] or "?",
                     (one["certificate_ends"] or "?")[:10],
@@ -199,10 +206,9 @@ def check(client: Client, output: str) -> None:
             ]
             click.echo(f"{found['name']}, checked via {found['asked']}\n")
             print_table(("node", "address", "votes", "state", "release", "certificate until"), rows, none="")
-            click.echo(
-                f"\n{found['votes']} of {found['expected_votes']} votes present, {found['quorum']} needed: "
-                f"{'quorate' if found['quorate'] else click.style('no quorum', fg='red')}\n"
-            )
+            votes = f"{found['votes']} of {found['expected_votes']} votes present, {found['quorum']} needed: "
+            quorum = "quorate" if found["quorate"] else click.style("no quorum", fg="red")
+            click.echo(f"\n{'' if is_frozen else votes}{quorum}\n")
         elif found["remembered"]:
             names = ", ".join(f"{one['name']} ({one['address']})" for one in found["remembered"])
             click.echo(f"Last known nodes: {names}\n")

@@ -19,6 +19,7 @@ FIRST_SECONDS, ALL_SECONDS = 5.0, 15.0
 
 @frozen(kw_only=True)
 class Answer:
+    name: str
     status: ClusterStatus
     ha_maintenance: frozenset[str] | None = None
     """None: it did not say."""
@@ -46,13 +47,25 @@ class Poll:
 
     @property
     def best(self) -> Answer | None:
-        """That of the majority, else of the largest part of the cluster."""
-        return max(self.answers.values(), key=lambda one: (one.status.quorate, len(one.online)), default=None)
+        """That of the majority, else of the largest part of the cluster. An old list comes last."""
+
+        def rank(answer: Answer) -> tuple[bool, bool, int]:
+            online = self._confirmed(answer)
+            return answer.status.quorate, online == answer.online, len(online)
+
+        return max(self.answers.values(), key=rank, default=None)
+
+    def _confirmed(self, answer: Answer) -> frozenset[str]:
+        """Of the nodes that it calls online. Without quorum, its list can be old: see `Cluster.is_frozen`."""
+        if answer.status.quorate:
+            return answer.online
+        running = answer.online & self.running
+        return frozenset(one for one in running if answer.name in self.answers.get(one, answer).online)
 
     def contact(self, name: str) -> Contact:
         if (best := self.best) is None:
             return Contact.UNKNOWN if self.refusals else Contact.SILENT
-        if name in best.online:
+        if name in self._confirmed(best):
             return Contact.ONLINE
         if all(node.name.lower() != name for node in best.status.nodes):
             return Contact.UNLISTED
@@ -60,7 +73,7 @@ class Poll:
 
 
 async def poll(connection: ClusterConnection) -> Poll:
-    """One node is enough while it sees all others."""
+    """One node is enough while it has quorum and sees all others."""
     found, members = Poll(), connection.remembered()
 
     async def ask(avoid: Collection[str]) -> None:
@@ -69,10 +82,10 @@ async def poll(connection: ClusterConnection) -> Poll:
         if status.name is None:
             raise ClusterFailed(f"{member.node_name} is not in a cluster")
         found.running.add(name)
-        found.answers[name] = Answer(status=status)
+        found.answers[name] = Answer(name=name, status=status)
         with suppress(ClusterFailed):
             closed = frozenset(one.lower() for one in await read_ha_maintenance(member))
-            found.answers[name] = Answer(status=status, ha_maintenance=closed)
+            found.answers[name] = Answer(name=name, status=status, ha_maintenance=closed)
 
     async def ask_only(member: RememberedMember) -> None:
         name = member.name.lower()
@@ -93,7 +106,8 @@ async def poll(connection: ClusterConnection) -> Poll:
 
     with trio.move_on_after(FIRST_SECONDS), suppress(ClusterFailed):
         await ask(())
-    if found.best is None or not all(node.online for node in found.best.status.nodes):
+    first = found.best
+    if first is None or not first.status.quorate or not all(node.online for node in first.status.nodes):
         with trio.move_on_after(ALL_SECONDS):
             async with trio.open_nursery() as nursery:
                 for member in (one for one in members if one.name.lower() not in found.running):

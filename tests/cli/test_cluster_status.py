@@ -64,7 +64,8 @@ def run(cluster: Json, nodes: list[Json], *words: str, attention: Sequence[Json]
         (READ, [WELL | {"status": "maintenance"}], 0, ["in maintenance", " ago; updates "]),
         (READ, [OFFLINE], 3, ["offline for", "unknown: the cluster has changed", "2, state unknown"]),
         (READ, [], 3, ["pve1  unknown"]),
-        (READ | {"quorate": False}, [WELL], 3, ["no: 1 of 1"]),
+        (READ | {"quorate": False, "expected_votes": 3, "quorum": 2}, [WELL], 3, ["no: 1 of 3"]),
+        (READ | {"quorate": False, "frozen": True}, [OFFLINE], 3, [" no\n"]),
         (READ | {"checks": [BLOCK]}, [WELL], 3, ["It is broken."]),
         (READ | {"members": [{"name": "pve1", "online": False}]}, [WELL], 3, ["the cluster has changed"]),
         (UNREAD, [WELL], 3, ["has not read the cluster yet", "never"]),
@@ -88,3 +89,13 @@ def test_what_the_watch_has_seen_since_the_last_check_counts(name: str, quorum: 
     concern = {"name": name, "urgent": True, "message": "", "advice": "", "action": {"command": ""}}
     ended = run(READ, [WELL], attention=[concern])
     assert (ended.exit_code, f"{quorum}: " in ended.output) == (3, True)
+
+
+def test_names_a_lost_quorum_once_and_before_the_warnings() -> None:
+    concerns = [
+        {"name": name, "urgent": urgent, "message": "Seen.", "advice": "", "action": {"command": ""}}
+        for name, urgent in (("quorum", True), ("recovery", False))
+    ]
+    lost = READ | {"quorate": False, "checks": [BLOCK | {"name": "quorum"}]}
+    said = run(lost, [WELL], attention=concerns).output
+    assert (said.count("Seen."), said.index("It is broken.") < said.index("Seen.")) == (1, True)

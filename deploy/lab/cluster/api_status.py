@@ -31,6 +31,7 @@ def node_status(request: Request) -> Any:
 def cluster_status(request: Request) -> Any:
     """Booleans are integers. Newest node first, because clients must not rely on the order."""
     state = request.state
+    frozen = state.faults.frozen_lists.get(request.view.node)
     rows: list[dict[str, Any]] = []
     if state.name is not None:
         rows.append(
@@ -40,7 +41,7 @@ def cluster_status(request: Request) -> Any:
                 "name": state.name,
                 "nodes": len(state.nodes),
                 "version": state.config_version,
-                "quorate": int(state.shows_quorum(time.time(), state.timings.status_lag)),
+                "quorate": int(state.shows_quorum(time.time(), state.timings.status_lag, request.view.node)),
             }
         )
     for name, node in reversed(state.nodes.items()):
@@ -52,7 +53,7 @@ def cluster_status(request: Request) -> Any:
                 "nodeid": node.nodeid,
                 **({"ip": management_address(node)} if node.seen else {}),
                 "local": int(name == request.view.node),
-                "online": int(node.online),
+                "online": int(node.online if frozen is None else name in frozen),
                 "level": "",
             }
         )

@@ -90,7 +90,7 @@ def move_guest(state: ClusterState, vmid: int, target: str) -> None:
 
 def status_rows(state: ClusterState, me: str) -> list[dict[str, Any]]:
     """The response of GET /cluster/ha/status/current of the node `me`."""
-    quorate = state.shows_quorum(time.time(), state.timings.quorum_seen)
+    quorate = state.shows_quorum(time.time(), state.timings.quorum_seen, me)
     ok = "OK" if quorate else f"No quorum on node '{me}'!"
     rows: list[dict[str, Any]] = [
         {"id": "quorum", "type": "quorum", "node": me, "status": ok, "quorate": int(quorate)}

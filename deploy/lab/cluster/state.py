@@ -50,6 +50,7 @@ class Faults:
     clock_ahead: float = 0.0  # seconds by which the members' clocks differ from this machine's
     lock_busy: bool = False  # the cluster-wide lock on corosync.conf is never free
     peer_no_quorum: bool = False
+    frozen_lists: dict[str, list[str]] = Factory(dict)  # by node: see `ClusterState.stop_corosync`
     firewall_on_after_join: bool = False  # a new node drops connections from unlisted addresses
     config_bump_between: bool = False  # once: config_version changes between addnode and corosync's start
     qm_warns: bool = False  # before each reply, as with a role that has a privilege of release 8
@@ -260,9 +261,14 @@ class ClusterState:
             return True
         return not self.faults.peer_no_quorum and self.online_votes >= self.quorum
 
-    def shows_quorum(self, now: float, lag: float) -> bool:
+    def stop_corosync(self, name: str) -> None:
+        """The node loses its quorum, but its pmxcfs keeps listing the nodes that were online."""
+        self.faults.frozen_lists[name] = [one for one, node in self.nodes.items() if node.online]
+        self.nodes[name].online = False
+
+    def shows_quorum(self, now: float, lag: float, me: str = "") -> bool:
         """Whether a component that notices a regained quorum after `lag` seconds reports it."""
-        return self.quorate and now - self.quorum_regained_at >= lag
+        return self.quorate and me not in self.faults.frozen_lists and now - self.quorum_regained_at >= lag
 
     def cfs_lock_busy(self, now: float) -> bool:
         return self.faults.lock_busy or (self.lock_held_until or 0.0) > now

@@ -43,8 +43,9 @@ def read_status(client: Client) -> Json:
     names = sorted({*watched, *listed} or {one["name"].lower() for one in cluster["remembered"]})
     nodes = [_node(client, name, watched.get(name), listed.get(name, {})) for name in names]
     problems = [check for check in cluster["checks"] if check["result"] == "blocked"]
+    is_frozen = cluster.get("frozen", False)
     # The nodes are watched more often than the cluster is checked, so their news outdate its votes.
-    is_outdated = any(
+    is_outdated = not is_frozen and any(
         one["online"] != listed.get(name, {}).get("online", False) for name, one in watched.items()
     )
     is_outdated |= bool(cluster["quorate"]) and any(one["name"] == "quorum" for one in health["attention"])
@@ -60,6 +61,7 @@ def read_status(client: Client) -> Json:
         "failure": cluster["failure"] or None,
         "outdated": is_outdated,
         **{key: None if is_outdated else cluster[key] for key in votes},
+        **({"votes": None} if is_frozen else {}),
         "nodes": nodes,
         "rollout": status.get("renewal"),
         "attention": health["attention"],
@@ -106,12 +108,16 @@ def _print_status(found: Json) -> None:
         click.echo()
         header = ("node", "health", "release", "guests", "updates", "settings saved")
         print_table(header, map(_row, nodes), none="")
-    if checks := [*map(_as_check, found["attention"]), *found["problems"]]:
+    explained = {one["name"] for one in found["problems"]} & {"quorum"}
+    attention = [_as_check(one) for one in found["attention"] if one["name"] not in explained]
+    if checks := [*attention, *found["problems"]]:
         click.echo()
-        print_checks(checks)
+        print_checks(sorted(checks, key=lambda one: one["result"] != "blocked"))
 
 
 def _quorum(found: Json) -> str:
+    if found["quorate"] is False and found["votes"] is None:
+        return click.style("no", fg="red")
     if found["quorate"] is not None:
         votes = f"{found['votes']} of {found['expected_votes']} votes, {found['quorum']} needed"
         return f"yes: {votes}" if found["quorate"] else click.style(f"no: {votes}", fg="red")

@@ -130,10 +130,14 @@ def judge_ssh(cluster: Cluster, access: Access) -> Iterator[Check]:
 def judge_quorum(cluster: Cluster) -> Iterator[Check]:
     spare = cluster.spare_votes()
     votes = f"{cluster.votes_without()} of {cluster.expected_votes} votes present, {cluster.quorum} needed"
-    if not cluster.quorate or spare < 0:
+    lost = "The cluster has no quorum, so its configuration is read-only."
+    if cluster.is_frozen:
+        advice = "Check `systemctl status corosync` on each node. It has probably stopped on one."
+        yield blocked("quorum", lost, advice=advice)
+    elif not cluster.quorate or spare < 0:
         yield blocked(
             "quorum",
-            "The cluster has no quorum, so its configuration is read-only.",
+            lost,
             votes,
             "Bring its other nodes back. Use `pvecm expected` only if nodes are gone for good.",
         )
@@ -156,6 +160,9 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
 
 
 def judge_members(cluster: Cluster) -> Iterator[Check]:
+    if cluster.is_frozen and len(cluster.nodes) > 1:
+        yield unknown("members", "The node that answered may list others as online that are not.")
+        return
     if not cluster.offline:
         yield ok("members", f"All {len(cluster.nodes)} nodes of {cluster.name} are online.")
     for name in cluster.offline:

@@ -255,6 +255,8 @@ class SnapshotView(TypedDict):
     healthy: bool | None
     name: str | None
     quorate: bool | None
+    frozen: bool
+    """The node that answered has probably lost corosync. Then `votes` and `online` are what it saw last."""
     votes: int | None
     expected_votes: int | None
     quorum: int | None
@@ -279,6 +281,7 @@ def snapshot_view(snapshot: ClusterSnapshot | None, remembered: Sequence[Remembe
         "healthy": healthy(snapshot.checks) if snapshot is not None else None,
         "name": cluster.name if cluster is not None else None,
         "quorate": cluster.quorate if cluster is not None else None,
+        "frozen": cluster is not None and cluster.is_frozen,
         "votes": cluster.votes_without() if cluster is not None else None,
         "expected_votes": cluster.expected_votes if cluster is not None else None,
         "quorum": cluster.quorum if cluster is not None else None,

@@ -51,6 +51,11 @@ class Cluster:
         return tuple(node.name for node in self.nodes if not node.online)
 
     @property
+    def is_frozen(self) -> bool:
+        """It lists enough votes, but has no quorum. When corosync stops, pmxcfs keeps its last list."""
+        return not self.quorate and self.spare_votes() >= 0
+
+    @property
     def expected_votes(self) -> int:
         return sum(node.votes for node in self.nodes) + self.qdevice_votes
 

@@ -79,7 +79,6 @@ def test_a_healthy_cluster_has_no_findings() -> None:
         (cluster(2), Result.WARNING, "2 of 2"),
         (cluster(1), Result.WARNING, "1 of 1"),
         (cluster(3, away=2), Result.BLOCKED, "1 of 3"),
-        (cluster(3, quorate=False), Result.BLOCKED, "3 of 3"),
     ],
 )
 def test_votes(lab: Cluster, result: Result, votes: str) -> None:

@@ -41,6 +41,10 @@ class Lab:
     watch: ClusterMonitor
     open_watch: Callable[..., ClusterMonitor]
 
+    @property
+    def connection(self) -> ClusterConnection:
+        return self.watch._connection
+
     def told(self) -> list[str]:
         return [line.message for line in self.store.read(lambda db: activity.after(db, 0, 100))]
 

@@ -1,0 +1,56 @@
+"""A node whose corosync has stopped answers with an old list of the online nodes."""
+
+from contextlib import suppress
+
+import pytest
+
+from cluster.served_cluster import NET
+from cluster.status.test_monitor import of, open_lab
+from provd.cluster.api.member import check_certificate
+from provd.cluster.status.monitor import snapshot_view
+from provd.domain.checks import Result
+from provd.domain.errors import ClusterFailed
+from provd.health.contact import poll
+
+NODES = ("pve1", "pve2", "pve3")
+
+
+async def lose(lab, stopped, dead):
+    await lab.look()
+    with lab.cluster.edit() as state:
+        for name in stopped.split():
+            state.stop_corosync(name)
+        for name in dead.split():
+            state.nodes[name].online = False
+        state.faults.peer_down = dead.split()
+    for name in dead.split():
+        place = f"{NET}.{name[-1]}", state.api_port, lab.cluster.fingerprint(name)
+        with suppress(ClusterFailed):
+            while True:  # The simulated API stops a moment later.
+                await check_certificate(*place)
+
+
+@pytest.mark.parametrize(
+    ("stopped", "dead", "contacts"),
+    [
+        ("pve1", "", "cut_off online online"),
+        ("pve1", "pve3", "cut_off online offline"),
+        ("pve1 pve3", "", "cut_off online cut_off"),
+        ("pve2", "pve1 pve3", "offline online offline"),
+    ],
+)
+async def test_no_node_is_online_by_an_old_list(tmp_path, stopped, dead, contacts):
+    async with open_lab(tmp_path) as lab:
+        await lose(lab, stopped, dead)
+        found = await poll(lab.connection)
+    assert [found.contact(name) for name in NODES] == contacts.split()
+
+
+async def test_the_check_does_not_repeat_an_old_list(tmp_path):
+    async with open_lab(tmp_path) as lab:
+        await lose(lab, "pve1", "pve3")
+        look = await lab.look()
+    [quorum], [nodes] = of(look, "quorum"), of(look, "members")
+    assert (quorum.result, nodes.result) == (Result.BLOCKED, Result.UNKNOWN)
+    assert snapshot_view(look, ())["frozen"]
+    assert ("corosync" in quorum.advice, "3 of 3" in quorum.evidence) == (True, False)
