@@ -19,7 +19,7 @@ from provd.config.server_types import ServerTypes
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.errors import ClusterFailed
-from provd.domain.hosts import Host, HostId, HostOptions
+from provd.domain.hosts import Host, HostId
 from provd.domain.installation.boot_mode import BootMode
 from provd.domain.installation.restore import Restore
 from provd.domain.machines.power import PowerDriver, PowerFailed
@@ -112,14 +112,14 @@ class Preflight:
         new_cluster: str = "",
         disks: tuple[str, ...] = (),
         restore: Restore | None = None,
-        options: HostOptions | None = None,
+        future: Host | None = None,
     ) -> Facts:
         """The facts for `run_checks`. `drain` None: as configured. Raises `NotFound`.
 
         `new_cluster` is the name of a cluster that is not planned yet. `disks` replace the configured ones,
-        and `options` those of the host.
+        and `future` the stored host.
         """
-        host = self._store.read(lambda db: hosts.get(db, host_id))
+        host = future or self._store.read(lambda db: hosts.get(db, host_id))
         before = self._store.read(Away.read)
         lookup = await self.look_up(host, password)
         survey = lookup.survey
@@ -129,7 +129,7 @@ class Preflight:
             still_member = cluster is not None and cluster.node(host.hostname) is not None
             survey = None
         # Read the database last, so that none of its facts is older than the cluster's response.
-        facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain, disks, options))
+        facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain, disks, future))
         member = facts.member
         machine = await self._machine_of(member.name) if member is not None and member.online else None
         if machine is not None and machine.layout is not None and machine.identity.has(host.mac):
@@ -191,11 +191,9 @@ class Preflight:
         password: Secret | None,
         drain: bool | None,
         disks: tuple[str, ...],
-        options: HostOptions | None = None,
+        future: Host | None = None,
     ) -> Facts:
-        host = hosts.get(db, host_id)
-        if options is not None:
-            host = evolve(host, options=options)
+        host = future or hosts.get(db, host_id)
         if disks:
             host = evolve(host, options=evolve(host.options, disks=disks))
         server_type = self._server_types.of(host)

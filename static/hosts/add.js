@@ -74,6 +74,10 @@ async function check(wanted) {
   try {
     report = await post(`${path}/install?dry_run=true`, wanted);
     return report.checks;
+  } catch (problem) {
+    // Without this, a refused request would look like one without warnings.
+    report = { checks: [{ message: problem.message, advice: "" }] };
+    throw problem;
   } finally {
     if (mine === checked && byId("add-form")) showWarnings(report);
   }
@@ -81,7 +85,6 @@ async function check(wanted) {
 
 async function checkChanges() {
   if (!byId("add-form") || checked === subject(request()) || !request().disks.length) return;
-  // Install runs the same checks, and shows the problem.
   await check(request()).catch((problem) => {
     if (!(problem instanceof Problem)) throw problem;
   });

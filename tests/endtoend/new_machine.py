@@ -26,7 +26,7 @@ async def inspect_beside_a_mirror(world: World) -> tuple[Machine, Json]:
     )
     machine = world.machine(2, disks=(*equal, evolve(last, size=2 << 40)))
     write_data(machine, SLOTS[0], Kind.ZFS, "<b>tank</b>")
-    return machine, await _inspect(world, machine)
+    return machine, await inspect(world, machine)
 
 
 async def inspect_beside_a_qdevice(world: World) -> tuple[Machine, Json]:
@@ -34,10 +34,10 @@ async def inspect_beside_a_qdevice(world: World) -> tuple[Machine, Json]:
     await world.more_members(3)
     qdevice.set_up(world.cluster)
     machine = world.machine(4)
-    return machine, await _inspect(world, machine)
+    return machine, await inspect(world, machine)
 
 
-async def _inspect(world: World, machine: Machine) -> Json:
+async def inspect(world: World, machine: Machine) -> Json:
     host = await world.register(machine, hostname="new")
     inspection = await world.call("POST", f"/api/hosts/{host['id']}/inspect", expect=202)
     world.power_on(machine)

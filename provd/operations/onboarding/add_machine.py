@@ -124,7 +124,8 @@ class MachineAdder:
         host = self.fleet.host(host_id)
         inspection = self.fleet.store.read(lambda db: _shown(db, host, request.inspection))
         _check_disks(inspection, request.disks)
-        facts = await self.rebuilds.preflight.collect(host_id, options=self._options(host, request))
+        future = evolve(host, hostname=request.hostname, options=self._options(host, request))
+        facts = await self.rebuilds.preflight.collect(host_id, future=future)
         self.fleet.store.read(lambda db: _check_free(db, host, request))
         facts = evolve(facts, accept_untested=request.accept_untested)
         checks = [

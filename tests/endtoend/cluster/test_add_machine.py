@@ -2,9 +2,10 @@
 
 import shlex
 
+from deploy.lab.cluster.state import Guest
 from endtoend.command import provd
-from endtoend.new_machine import inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes
-from endtoend.world import Json, World, open_world
+from endtoend.new_machine import inspect, inspect_beside_a_mirror, inspect_beside_a_qdevice, wipes
+from endtoend.world import Json, World, member_ip, open_world
 
 MIRROR = {"filesystem": "zfs", "raid": "raid1"}
 
@@ -98,7 +99,22 @@ async def test_a_fourth_node_beside_a_qdevice_needs_consent(tmp_path) -> None:
         refused = await provd(*command, config=world.lab.configuration)
         assert (refused.status, "--accept-untested qdevice" in " ".join(refused.err.split())) == (3, True)
         assert machine.wipes() == 0
+        forced = await provd(*command[:3], "--force", config=world.lab.configuration)
+        assert "Continue?" in forced.err
 
         done = await provd(*command, "--accept-untested", "qdevice", config=world.lab.configuration)
         assert done.status == 0, done
         assert world.cluster.read().nodes["new"].qdevice
+
+
+async def test_the_checks_are_about_the_new_name(tmp_path) -> None:
+    """A node has joined under the name that the host had at its inspection."""
+    async with open_world(tmp_path, members=1, trusted=True) as world:
+        await world.start()
+        await inspect(world, world.machine(4))
+        world.cluster.add_member("new", member_ip(2), root_password=world.password)
+        await world.member_up("new")
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=102, node="new"))
+        asked = await provd("host", "install", "new", "--name", "pve9", config=world.lab.configuration)
+        assert ("This installs pve9" in asked.err, "102" in asked.err) == (True, False), asked.err
