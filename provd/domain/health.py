@@ -20,7 +20,7 @@ class Contact(StrEnum):
     UNLISTED = "unlisted"
     """It was removed from the cluster."""
     UNKNOWN = "unknown"
-    """The nodes that answer refuse provd."""
+    """The nodes that answer refuse provd, or may have an old list."""
 
 
 class Status(StrEnum):

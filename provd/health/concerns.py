@@ -83,7 +83,10 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
     away = {one.health.status for one in reports if one.reading.contact is not Contact.ONLINE}
     readings = [one.reading for one in reports]
     misses_votes = any(not one.quorate for one in readings) and away & {Status.OFFLINE, Status.MAINTENANCE}
-    if misses_votes or lacks_only_quorum(readings):
+    has_old_list = any(
+        one.contact is Contact.UNKNOWN and not (one.quorate or one.expected) for one in readings
+    )
+    if misses_votes or has_old_list or lacks_only_quorum(readings):
         message = "The cluster has no quorum: no guest can start, and its configuration is read-only."
         yield Concern(name="quorum", message=message, action=CHECK_CLUSTER, is_urgent=True)
     for report in reports:

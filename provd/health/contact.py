@@ -43,6 +43,9 @@ class Poll:
 
     @property
     def refusal(self) -> str:
+        """Why the contact of a node is unknown."""
+        if self.answers:
+            return "there is no answer, and no node with quorum to ask"
         return next(iter(self.refusals.values()), "")
 
     @property
@@ -69,7 +72,9 @@ class Poll:
             return Contact.ONLINE
         if all(node.name.lower() != name for node in best.status.nodes):
             return Contact.UNLISTED
-        return Contact.CUT_OFF if name in self.running else Contact.OFFLINE
+        if name in self.running:
+            return Contact.CUT_OFF
+        return Contact.UNKNOWN if name in best.online else Contact.OFFLINE
 
 
 async def poll(connection: ClusterConnection) -> Poll:

@@ -162,8 +162,7 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
 def judge_members(cluster: Cluster) -> Iterator[Check]:
     if cluster.is_frozen and len(cluster.nodes) > 1:
         yield unknown("members", "The node that answered may list others as online that are not.")
-        return
-    if not cluster.offline:
+    elif not cluster.offline:
         yield ok("members", f"All {len(cluster.nodes)} nodes of {cluster.name} are online.")
     for name in cluster.offline:
         yield warning(

@@ -1,5 +1,6 @@
 """Checks the cluster every few minutes, keeps the last result, and reports changes in the activity log."""
 
+import math
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 from datetime import datetime
 from typing import Annotated, TypedDict
@@ -112,17 +113,20 @@ class ClusterMonitor:
             if not self.can_check:
                 await changed.wait()
         await trio.sleep(SOON)
-        failures, pause = 0, EVERY
+        failures, again_at = 0, -math.inf
         while True:
             before = self._fleet.store.read_cached(departures.affected)
+            is_early = trio.current_time() < again_at
             if not self.busy:
                 snapshot = await self.look()
                 failures = 0 if snapshot.complete else failures + 1
                 if self._learn and snapshot.survey is not None and snapshot.survey.cluster is not None:
                     await self._learn(snapshot.survey.cluster)
-            with trio.move_on_after(min(retry_delay(failures), pause) if failures else pause) as self._pause:
+            pause = min(retry_delay(failures), EVERY) if failures else EVERY
+            deadline = min(trio.current_time() + pause, again_at if is_early else math.inf)
+            with trio.move_on_at(deadline) as self._pause:
                 await self._members_changed(before)
-            pause = EVERY if self._pause.cancelled_caught else AGAIN
+                again_at = trio.current_time() + AGAIN
 
     def hurry(self) -> None:
         """End the pause before the next periodic check."""
@@ -158,6 +162,8 @@ class ClusterMonitor:
             changing = self._fleet.store.read(departures.changing)
             survey, failure = await self._survey()
             changing |= self._fleet.store.read(departures.changing)
+            if survey is not None and survey.cluster and survey.cluster.with_off(changing).is_frozen:
+                changing = frozenset()  # The operations do not explain why there is no quorum.
             settled = survey.with_back(changing) if survey is not None else None
             if check_ssh and survey is not None and survey.cluster is not None:
                 self._ssh_results = await self._check_ssh(survey.cluster)

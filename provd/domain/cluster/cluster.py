@@ -52,8 +52,11 @@ class Cluster:
 
     @property
     def is_frozen(self) -> bool:
-        """It lists enough votes, but has no quorum. When corosync stops, pmxcfs keeps its last list."""
-        return not self.quorate and self.spare_votes() >= 0
+        """It lists enough nodes, but has no quorum. When corosync stops, pmxcfs keeps its last list.
+
+        A QDevice does not count: it can be online, and give its vote to the other side.
+        """
+        return not self.quorate and sum(node.votes for node in self.nodes if node.online) >= self.quorum
 
     @property
     def expected_votes(self) -> int:

@@ -9,8 +9,10 @@ from cluster.status.test_monitor import of, open_lab
 from provd.cluster.api.member import check_certificate
 from provd.cluster.status.monitor import snapshot_view
 from provd.domain.checks import Result
+from provd.domain.cluster.cluster import Cluster, Node
 from provd.domain.errors import ClusterFailed
 from provd.health.contact import poll
+from provd.store.cluster import departures
 
 NODES = ("pve1", "pve2", "pve3")
 
@@ -36,7 +38,7 @@ async def lose(lab, stopped, dead):
         ("pve1", "", "cut_off online online"),
         ("pve1", "pve3", "cut_off online offline"),
         ("pve1 pve3", "", "cut_off online cut_off"),
-        ("pve2", "pve1 pve3", "offline online offline"),
+        ("pve2", "pve1 pve3", "unknown online unknown"),
     ],
 )
 async def test_no_node_is_online_by_an_old_list(tmp_path, stopped, dead, contacts):
@@ -46,7 +48,23 @@ async def test_no_node_is_online_by_an_old_list(tmp_path, stopped, dead, contact
     assert [found.contact(name) for name in NODES] == contacts.split()
 
 
-async def test_the_check_does_not_repeat_an_old_list(tmp_path):
+async def test_a_node_with_quorum_is_believed(tmp_path):
+    async with open_lab(tmp_path) as lab:
+        await lose(lab, "", "pve3")
+        with lab.cluster.edit() as state:
+            state.nodes["pve3"].online = True
+        assert (await poll(lab.connection)).contact("pve3") == "online"
+
+
+def test_the_side_without_the_vote_of_the_qdevice_has_no_old_list():
+    nodes = tuple(Node(name=f"pve{number}", nodeid=number, online=number == 1) for number in (1, 2))
+    assert not Cluster(name="lab", version=1, quorate=False, nodes=nodes, qdevice_votes=1).is_frozen
+
+
+@pytest.mark.parametrize("changing", [(), ("pve3",)])
+async def test_the_check_does_not_repeat_an_old_list(tmp_path, monkeypatch, changing):
+    """An operation on one of three nodes does not explain the loss of the quorum."""
+    monkeypatch.setattr(departures, "changing", lambda _: frozenset(changing))
     async with open_lab(tmp_path) as lab:
         await lose(lab, "pve1", "pve3")
         look = await lab.look()

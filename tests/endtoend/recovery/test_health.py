@@ -189,3 +189,12 @@ async def test_a_maintenance_does_not_excuse_a_lost_quorum(tmp_path):
         await world.power_off(machine)
         nodes, attention = await health(world)
         assert (nodes["pve3"]["status"], "quorum" in attention) == ("maintenance", True)
+
+
+async def test_a_node_without_corosync_does_not_vouch_for_a_dead_one(tmp_path):
+    async with all_online(cluster_with(tmp_path, 3, members=1)) as (world, [machine], _):
+        with world.cluster.edit() as state:
+            state.stop_corosync("pve1")
+        await world.power_off(machine)
+        nodes, attention = await health(world)
+        assert (nodes["pve3"]["status"], "quorum" in attention) == ("unknown", True)

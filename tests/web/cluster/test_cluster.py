@@ -143,7 +143,7 @@ async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
     async with open_lab(tmp_path) as lab:
         lab.cluster.add_member("pve5", f"{NET}.5", online=False)
         with lab.cluster.edit() as state:
-            state.faults.peer_no_quorum = True
+            state.nodes["pve5"].votes, state.expected_votes = 2, 4
         assert "quorum" in [one["name"] for one in await problems(lab)]
         await change_members(lab)
         assert await problems(lab) == []

@@ -1,7 +1,5 @@
 """The pages show the guests of the cluster's last check, so one follows each operation that starts guests."""
 
-from functools import partial
-
 import pytest
 import trio
 import trio.testing
@@ -10,35 +8,41 @@ from provd.cluster.status import monitor
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
 from provd.store import operations
-from timeouts import TIMEOUT
 from web.page_lab import end, host_in
 
 
 @pytest.mark.parametrize("ends_during_a_check", [False, True])
-async def test_two_checks_follow_a_recovery_of_guests(parts, nursery, monkeypatch, ends_during_a_check):
-    """Proxmox VE can still list a guest as stopped in the first one."""
-    answer, answers = trio.open_memory_channel(0)
+async def test_two_checks_follow_a_recovery_of_guests(
+    parts, nursery, mock_clock, monkeypatch, ends_during_a_check
+):
+    """Proxmox VE can still list a guest as stopped in the first one, and in one that is hurried."""
+    looks, may_answer = [], trio.Event()
 
     async def look(self):
-        return await answers.receive()
+        looks.append(trio.current_time())
+        await may_answer.wait()
+        return monitor.ClusterSnapshot(at=None, survey=None, failure="", checks=())
+
+    async def wait(seconds):
+        await trio.testing.wait_all_tasks_blocked()
+        mock_clock.jump(seconds)
+        await trio.testing.wait_all_tasks_blocked()
 
     monkeypatch.setattr(monitor, "SOON", 0)
-    monkeypatch.setattr(monitor, "AGAIN", 0)
     monkeypatch.setattr(monitor.ClusterMonitor, "can_check", True)
     monkeypatch.setattr(monitor.ClusterMonitor, "look", look)
-    checked = partial(answer.send, monitor.ClusterSnapshot(at=None, survey=None, failure="", checks=()))
     host = await host_in(parts, State.READY)
     recovery = await parts.fleet.change(
         lambda it: operations.open_(it.db, host, Kind.GUESTS, "a test", it.at)
     )
     nursery.start_soon(parts.cluster_monitor.serve)
-    await trio.testing.wait_all_tasks_blocked()
-
     if not ends_during_a_check:
-        await checked()
+        may_answer.set()
+    await wait(0)
     await parts.fleet.change(lambda change: end(change, recovery, Outcome.DONE))
-    with trio.fail_after(TIMEOUT):
-        for _ in range(2 + ends_during_a_check):
-            await checked()
-    await trio.testing.wait_all_tasks_blocked()
-    assert answers.statistics().tasks_waiting_receive == 0
+    may_answer.set()
+    await wait(1)
+    parts.cluster_monitor.hurry()
+    for seconds in (monitor.AGAIN - 1, monitor.EVERY - 1):
+        await wait(seconds)
+    assert looks == [0, 0, 1, monitor.AGAIN]
