@@ -8,6 +8,8 @@ from attrs import frozen
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import FIELDS, Cluster, Node, Survey
+from provd.domain.errors import HostKeyMismatch, SshFailed
+from provd.system.ssh import AuthRefused
 
 EXPIRES_SOON = timedelta(days=28)
 """When to warn before a certificate ends. Proxmox VE renews its own two weeks before, ACME's a month."""
@@ -26,8 +28,8 @@ class Access:
     token: str = ""
     """USER@REALM!ID; empty: there is none."""
     key: bool
-    ssh_results: Mapping[str, str] | None = None
-    """By member: empty if SSH works, else the error. None: not tried."""
+    ssh_results: Mapping[str, SshFailed | None] | None = None
+    """By member: the error, if there is one. None: not tried."""
 
 
 def judge(
@@ -111,17 +113,23 @@ def judge_unseen(survey: Survey, access: Access) -> Iterator[Check]:
 def judge_ssh(cluster: Cluster, access: Access) -> Iterator[Check]:
     if not access.key or access.ssh_results is None:
         return
-    failed = {name: why for name, why in access.ssh_results.items() if why}
-    advice = (
-        "Add the public key to /etc/pve/priv/authorized_keys. If the node was reinstalled, run `provd "
-        "cluster forget NAME` to accept its new host key."
-    )
-    for name, why in sorted(failed.items()):
-        yield warning("SSH", f"SSH to {name} failed: {why}.", advice=advice)
+    failed = {name: error for name, error in sorted(access.ssh_results.items()) if error}
+    for name, error in failed.items():
+        yield warning("SSH", f"SSH to {name} failed: {error}.", advice=ssh_advice(name, error))
     if working := sorted(access.ssh_results.keys() - failed.keys()):
         yield ok("SSH", f"SSH works on {', '.join(working)}.")
     elif failed:
-        yield blocked("SSH", "SSH works on none of the nodes.", advice=advice)
+        yield blocked(
+            "SSH", "SSH works on none of the nodes.", advice=ssh_advice(*next(iter(failed.items())))
+        )
+
+
+def ssh_advice(name: str, error: SshFailed) -> str:
+    if isinstance(error, AuthRefused):
+        return "Add the public key to /etc/pve/priv/authorized_keys."
+    if isinstance(error, HostKeyMismatch):
+        return f"If {name} was reinstalled, run `provd cluster forget {name}` to accept its new host key."
+    return f"Check that {name} and its sshd are running, and that its firewall lets provd in."
 
 
 # --- the cluster ----------------------------------------------------------------------------------

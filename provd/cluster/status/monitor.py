@@ -81,7 +81,7 @@ class ClusterMonitor:
         self._connection = connection
         self._keys = keys
         self._fleet = fleet
-        self._ssh_results: Mapping[str, str] | None = None
+        self._ssh_results: Mapping[str, SshFailed | None] | None = None
         self._pause = trio.CancelScope()
         self._reported: Mapping[str, tuple[str, str]] = {}
         """The problems in the activity log that have not ended, as `troubles` returns them."""
@@ -204,16 +204,16 @@ class ClusterMonitor:
         for message, level in [(one, Level.WARNING) for one in began] + [(one, Level.INFO) for one in ended]:
             await self._fleet.note(NewActivity(event=Event.CLUSTER_CHANGED, message=message, level=level))
 
-    async def _check_ssh(self, cluster: Cluster) -> Mapping[str, str] | None:
-        """The errors of SSH logins on all online members; empty strings for successful ones."""
+    async def _check_ssh(self, cluster: Cluster) -> Mapping[str, SshFailed | None] | None:
+        """The errors of SSH logins on all online members; None for successful ones."""
         key = self._access.credentials.key
         if key is None:
             return None
         online = {node.name.lower() for node in cluster.nodes if node.online}
-        results: dict[str, str] = {}
+        results: dict[str, SshFailed | None] = {}
 
         async def try_ssh(member: RememberedMember) -> None:
-            results[member.name] = f"no response within {SSH_SECONDS:.0f} s"
+            results[member.name] = SshFailed(f"no response within {SSH_SECONDS:.0f} s")
             with trio.move_on_after(SSH_SECONDS):
                 results[member.name] = await self._try_ssh(member, key)
 
@@ -223,16 +223,15 @@ class ClusterMonitor:
                     nursery.start_soon(try_ssh, member)
         return results
 
-    async def _try_ssh(self, member: RememberedMember, key: KeyPair) -> str:
-        """The error, or an empty string."""
+    async def _try_ssh(self, member: RememberedMember, key: KeyPair) -> SshFailed | None:
         try:
             host_keys = await self._keys.of(member)
             way = connect(member.address, self._ssh.port, self._ssh.user, key, host_keys)
             async with way as session:
                 done = await session.run("true")
         except SshFailed as exc:
-            return str(exc)
-        return "" if done.exit_status == 0 else f"`true` failed with exit status {done.exit_status}"
+            return exc
+        return SshFailed(f"`true` failed with exit status {done.exit_status}") if done.exit_status else None
 
 
 class MemberView(TypedDict):

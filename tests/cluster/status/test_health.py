@@ -11,13 +11,15 @@ from provd.cluster.status.health import Access, judge, troubles
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, Result
 from provd.domain.cluster.cluster import Certificate, Cluster, HaService, Node, Survey
+from provd.domain.errors import HostKeyMismatch, SshFailed
+from provd.system.ssh import AuthRefused
 
 NOW = datetime(2026, 5, 1, tzinfo=UTC)
 PIN = ":".join(["AA"] * 32)
 OTHER = ":".join(["BB"] * 32)
 SECTION = ProxmoxSection(existing_node=ip_address("10.0.0.1"), join_fingerprint=PIN)
 EQUIPPED = Access(
-    password=False, token="provd@pve!reads", key=True, ssh_results={"pve1": "", "pve2": "", "pve3": ""}
+    password=False, token="provd@pve!reads", key=True, ssh_results=dict.fromkeys(("pve1", "pve2", "pve3"))
 )
 
 
@@ -107,12 +109,23 @@ def test_missing_credentials(access: Access, check: str, words: str) -> None:
     assert words in found.advice
 
 
-def test_failed_ssh_logins() -> None:
+@pytest.mark.parametrize(
+    ("error", "advice"),
+    [(AuthRefused, "authorized_keys"), (HostKeyMismatch, "cluster forget pve2"), (SshFailed, "are running")],
+)
+def test_failed_ssh_logins(error, advice) -> None:
     """If some members reject the key, this is a warning; if all do, a problem."""
-    some = said(survey(cluster()), evolve(EQUIPPED, ssh_results={"pve1": "", "pve2": "refused"}))
+    some = said(survey(cluster()), evolve(EQUIPPED, ssh_results={"pve1": None, "pve2": error("no")}))
     assert "pve2" in only(some, "SSH").message
-    none = said(survey(cluster()), evolve(EQUIPPED, ssh_results={"pve1": "refused"}))
-    assert Result.BLOCKED in {each.result for each in none}
+    assert advice in only(some, "SSH").advice
+    none = said(survey(cluster()), evolve(EQUIPPED, ssh_results={"pve2": error("no")}))
+    assert [advice in each.advice for each in none if each.result is Result.BLOCKED] == [True]
+
+
+def test_a_single_node_without_corosync_has_no_others_to_doubt():
+    found = said(survey(cluster(1, quorate=False)))
+    assert {each.result for each in found if each.name == "members"} == {Result.OK}
+    assert only(found, "quorum").result is Result.BLOCKED
 
 
 def test_a_token_that_does_not_see_the_guests() -> None:

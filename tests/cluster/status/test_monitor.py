@@ -258,6 +258,8 @@ async def test_tests_ssh_and_pins_host_keys(tmp_path: Path) -> None:
             look = await lab.open_watch(credentials, port).look(check_ssh=True)
             assert {each.result for each in of(look, "SSH")} == {Result.WARNING, Result.BLOCKED}
             assert "host key SHA256:" in of(look, "SSH")[0].message
+            advises_forget = ["cluster forget" in each.advice for each in of(look, "SSH")[:3]]
+            assert advises_forget == [True, True, False], "pve3 is only unreachable"
             await lab.store.write(lambda db: members.forget(db, ["pve1"]))
             look = await lab.open_watch(credentials, port).look(check_ssh=True)
             assert (of(look, "SSH")[-1].result, "pve1" in of(look, "SSH")[-1].message) == (Result.OK, True)
