@@ -189,6 +189,12 @@ async def test_a_node_that_is_cut_off_is_asked_last_and_only_without_quorum(lab,
     assert [one.name for one in AccountLogin(lab.parts.cluster_connection, lab.parts.store).nodes()] == asked
 
 
+async def test_the_old_quorum_of_a_node_that_is_away_leaves_nobody_out(lab):
+    readings = {name: Reading(contact=Contact.SILENT, quorate=True) for name in ("pve1", "pve2", "pve3")}
+    await lab.parts.store.write(lambda db: node_readings.replace_all(db, readings))
+    assert (await lab.browser().sign_in()).status_code == 303
+
+
 async def test_a_node_that_cannot_check_passwords_is_passed_over(lab, monkeypatch):
     request_ticket, broken = AccountLogin.request_ticket, {"pve1"}
 
