@@ -39,6 +39,11 @@ async def test_dhcp_begins_after_the_confirmation(tmp_path):
             await appears(daemon, log, "web interface at https://192.0.2.5:8080")
             assert len(own.run("cat", "/proc/self/net/udp").splitlines()) == 1, "no UDP port is open"
 
+            await provd("settings", "guide", "skip-network-boot")
+            assert "cluster connect" in await provd("status")
+            await provd("settings", "guide", "close")
+            assert "cluster connect" not in await provd("status")
+            assert "confirm-network" in await provd("settings", "guide", "open")
             await provd("settings", "confirm-network", "--yes")
             await provd("settings", "root-password", "--password-file", "-", stdin=b"correct horse\n")
             await appears(daemon, log, "network boot on eth0, address 192.0.2.5")

@@ -21,6 +21,7 @@ from provd.cli.output import (
 from provd.settings.keys import LISTS, PUBLIC_URL, is_named
 
 API = "/api/settings"
+GUIDE = {"skip-network-boot": "without_network_boot", "close": "closed", "open": "open"}
 
 
 @click.group()
@@ -138,6 +139,19 @@ def root_password(client: Client, file: IO[bytes] | None) -> None:
     )
     client.request("PUT", f"{API}/root-password", {"password": password})
     click.echo("Saved the root password. Hosts get it at their next installation", err=True)
+
+
+@settings.command()
+@click.argument("action", type=click.Choice(list(GUIDE)))
+@click.pass_obj
+def guide(client: Client, action: str) -> None:
+    """Skip network boot, or close or open the guide.
+
+    `provd status` then names the steps that you have put off, but not as problems. Updates and saved settings
+    need only a connected cluster.
+    """
+    step = client.request("PUT", "/api/first-steps", {"guide": GUIDE[action]})["next"]
+    click.echo(f"Next step: {step['title']}: {step['command']}" if step else "The guide has no next step")
 
 
 @settings.command()
