@@ -191,14 +191,7 @@ def check(client: Client, output: str) -> None:
                     one["name"],
                     one["address"] or "?",
                     one["votes"],
-                    (
-                        "unknown"
-                        if is_frozen
-                        else "online"
-                        if one["online"]
-                        else click.style("offline", fg="red")
-                    )
-                    + (", maintenance" if one["maintenance"] else ""),
+                    _presence(one, is_frozen=is_frozen),
                     one["release"] or "?",
                     (one["certificate_ends"] or "?")[:10],
                 )
@@ -215,6 +208,11 @@ def check(client: Client, output: str) -> None:
         print_checks(found["checks"])
     if not found["healthy"]:
         raise click.exceptions.Exit(Blocked.exit_code)
+
+
+def _presence(node: Json, *, is_frozen: bool) -> str:
+    listed = "online" if node["online"] else click.style("offline", fg="red")
+    return ("unknown" if is_frozen else listed) + (", maintenance" if node["maintenance"] else "")
 
 
 @cluster.command()
