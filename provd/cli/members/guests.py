@@ -8,15 +8,22 @@ from provd.cli.client import Client, Json
 from provd.cli.errors import Failed, WrongUse
 from provd.cli.operations import finish
 from provd.cli.output import confirm, host_argument, output_option, print_json, wait_option, yes_option
+from provd.domain.text.labels import only_replicas
 
-_FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore"}
+_FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore-guest"}
 
 
 @click.command()
 @host_argument
-@click.option("--start", type=int, multiple=True, metavar="VMID", help="Start it, also after --restore.")
+@click.option("--start", type=int, multiple=True, metavar="VMID", help="Start it, also after its restore.")
 @click.option(
-    "--restore", type=int, multiple=True, metavar="VMID", help="Restore its newest suitable backup."
+    "--restore-guest",
+    "--restore",
+    "restore",
+    type=int,
+    multiple=True,
+    metavar="VMID",
+    help="Restore its newest suitable backup.",
 )
 @click.option("--from-replica", type=int, multiple=True, metavar="VMID", help="Start it from its replica.")
 @click.option("--dismiss", type=int, multiple=True, metavar="VMID", help="Take it off the list for good.")
@@ -102,3 +109,5 @@ def _print_list(listed: Json, hostname: str, output: str) -> None:
             click.echo(f"  provd host guests {hostname} {_FLAGS[action]} {task['vmid']}{word}")
     if listed["busy"] or not listed["guests"]:
         click.echo(listed["busy"] or "No guest needs attention.", err=True)
+    elif listed["offline"]:
+        click.echo(only_replicas(hostname), err=True)

@@ -7,6 +7,7 @@ from provd.domain.errors import ClusterFailed, Conflict, Invalid
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, OperationOptions
+from provd.domain.text.labels import only_replicas
 from provd.domain.text.wording import capitalized
 from provd.operations.guest_tasks.actions import carry_out
 from provd.operations.kinds.definition import Definition, Phase
@@ -28,7 +29,8 @@ def _start(
         if (finding := findings.get(order.vmid)) is None:
             raise Conflict(f"guest {order.vmid} is not on the list of {host.hostname}")
         if order.action not in finding.actions:
-            raise Conflict(f"“{order.action}” is not possible for guest {order.vmid}. {finding.message}")
+            why = finding.message if finding.is_node_online else only_replicas(finding.node)
+            raise Conflict(f"“{order.action}” is not possible for guest {order.vmid}. {why}")
     guest_tasks.put_orders(change.db, operation.id, orders)
     chosen = ", ".join(f"{one.vmid} ({one.action})" for one in orders.guests)
     message = f"recovery of guests started by {operation.started_by}: {chosen}"
