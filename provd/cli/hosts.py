@@ -150,9 +150,7 @@ def hardware(client: Client, host: str, output: str) -> None:
 
 @host.command("register")
 @click.argument("mac")
-@click.option(
-    "--type", "server_type", metavar="TYPE", help="From server-types.yaml. Needed if there are several."
-)
+@click.option("--type", "server_type", metavar="TYPE", help="A server type. Needed if there are several.")
 @click.option("--name", metavar="NAME", help="Default: the next free name of the type.")
 @click.option(
     "--product",

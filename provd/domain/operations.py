@@ -54,8 +54,8 @@ class Kind(StrEnum):
 _WORDS: Mapping[str, str] = {
     Kind.REJOIN: "join",
     Kind.DECOMMISSION: "removal",
-    Kind.GUESTS: "guest recovery",
-    Kind.PROFILE: "profile update",
+    Kind.GUESTS: "guest start or restore",
+    Kind.PROFILE: "profile change",
     Kind.RETURN: "end of maintenance",
     Kind.SELFTEST: "test installation",
     Kind.WIPE: "disk erasure",
@@ -173,7 +173,7 @@ TRAITS: Mapping[Kind, Traits] = {
         again_label="See what is left",
     ),
     Kind.GUESTS: Traits(
-        done="Guests of {host} were recovered",
+        done="Guests of {host} were started or restored",
         running="provd starts or restores the guests that you have chosen. It overwrites no disk.",
         stopped="The page of {host} lists the guests that still need attention.",
         again="guest-tasks",

@@ -11,6 +11,7 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.updates import Outlook
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId
+from provd.domain.text.labels import check_words
 from provd.preflight.checks import (
     boot,
     ceph,
@@ -102,7 +103,7 @@ class PreflightReport:
     @property
     def message(self) -> str:
         if self.blockers:
-            names = ", ".join(check.name for check in most_urgent_first(self.blockers))
+            names = ", ".join(check_words(check.name) for check in most_urgent_first(self.blockers))
             return f"Blocked: {self.hostname} cannot be {self.participle} now ({names})."
         if any(check.result is Result.WARNING and not check.is_note for check in self.checks):
             return f"Warning: {self.hostname} can be {self.participle}, but read the warnings first."

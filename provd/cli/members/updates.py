@@ -249,7 +249,7 @@ def maintenance(
     raise_if_blocked([report])
     print_checks([check for check in report["checks"] if check["result"] != "ok"], err=True)
     if any(check["name"] == "quorum" and check["result"] != "ok" for check in report["checks"]):
-        confirm(f"Empty {report['hostname']} anyway?", yes)
+        confirm(f"Put {report['hostname']} into maintenance anyway?", yes)
     finish(client, client.post(path, request), waits, output)
 
 

@@ -33,7 +33,7 @@ def _start(
             raise Conflict(f"“{order.action}” is not possible for guest {order.vmid}. {why}")
     guest_tasks.put_orders(change.db, operation.id, orders)
     chosen = ", ".join(f"{one.vmid} ({one.action})" for one in orders.guests)
-    message = f"recovery of guests started by {operation.started_by}: {chosen}"
+    message = f"{operation.started_by} starts or restores these guests: {chosen}"
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
 
 
@@ -51,6 +51,10 @@ def _on_cancel(context: Context) -> Iterator[str]:
 
 
 # It fails instead of leaving a leftover, because the list has what is left to do.
-RECOVER_GUESTS = Step(name="recover_guests", title="Recover the guests", do=_recover, on_cancel=_on_cancel)
+RECOVER_GUESTS = Step(
+    name="recover_guests", title="Start or restore the guests", do=_recover, on_cancel=_on_cancel
+)
 
-GUESTS = Definition(phases=[Phase(State.READY, "Recover the guests", [RECOVER_GUESTS])], on_start=_start)
+GUESTS = Definition(
+    phases=[Phase(State.READY, "Start or restore the guests", [RECOVER_GUESTS])], on_start=_start
+)

@@ -100,7 +100,11 @@ UPDATE = Definition(
 
 RESTART = Definition(
     phases=[
-        Phase("check", "Empty the node", [absence.WAIT_FOR_TURN, restart.CHECK_RESTART, *_EMPTYING]),
+        Phase(
+            "check",
+            "Take the guests off the node",
+            [absence.WAIT_FOR_TURN, restart.CHECK_RESTART, *_EMPTYING],
+        ),
         *_RESTARTING,
     ],
     on_start=_start,
@@ -111,7 +115,7 @@ MAINTENANCE = Definition(
     phases=[
         Phase(
             "turn",
-            "Empty the node",
+            "Take the guests off the node",
             [
                 absence.WAIT_FOR_TURN,
                 guests.START_MAINTENANCE,

@@ -52,7 +52,7 @@ class ConnectRequest:
     password: Secret
     """Of root@pam. provd does not keep it."""
     second_factor: Secret | None = None
-    """A TOTP code, a recovery key or a Yubico OTP."""
+    """A TOTP code, a recovery key of Proxmox VE, or a Yubico OTP."""
     create_cluster: Annotated[str, parse_cluster_name] | None = None
     """If the node is in no cluster, provd makes it a cluster of one with this name."""
 
