@@ -33,6 +33,9 @@ def status(client: Client, output: str) -> None:
         print_json(found)
     else:
         hosts = ", ".join(f"{count} {named_state(state)}" for state, count in found["hosts"].items() if count)
+        nodes = found.get("health", {}).get("nodes", ())
+        if offline := sum(1 for one in nodes if one["host_id"] and one["status"] == "offline"):
+            hosts += f"; {offline} of them offline"
         attention = found.get("health", {}).get("attention", ())
         guide = first_steps(client)
         step = None if any(one["urgent"] for one in attention) else guide.get("next")
@@ -46,7 +49,7 @@ def status(client: Client, output: str) -> None:
                 "rollout": described(renewal) if (renewal := found.get("renewal")) else "",
             }
         )
-        if nodes := found.get("health", {}).get("nodes"):
+        if nodes:
             click.echo()
             print_table(("node", "health", "updates", "settings saved"), [*map(_node_row, nodes)], none="")
         if found["operations"]:

@@ -76,6 +76,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         summary, late = outlook(facts), delay_of(parts, host, facts.running)
         note = read(lambda db: note_of(db, host))
         is_reason = any(note in reason.message for reason in late.reasons)
+        system = running_system(parts, host)
         return page.draw(
             **rebuild_dialog(parts, host),
             machines=questions(parts, host.id),
@@ -89,7 +90,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             outlook=summary,
             note=summary.why or ("" if is_reason else note),
             late=late,
-            system=running_system(parts, host),
+            system=system,
             can_drain=parts.cluster_access.credentials.key is not None,
             blocked=blocked(facts),
             type_name=f"{server_type.display_name} ({server_type.key})" if server_type else host.server_type,
@@ -97,7 +98,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             lines=[
                 activity_view(line) for line in read(lambda db: activity.latest(db, RECENT, host_id=host.id))
             ],
-            installation=installation(plan),
+            installation=installation(plan, is_node=system is not None and system.online is not None),
             machine=machine_view(host, reported, read(lambda db: hardware.history(db, host.id))),
             inventory=inventory(host, read(lambda db: inventory_outbox.of_host(db, host.id)))
             if parts.config.infrastructure.base_url

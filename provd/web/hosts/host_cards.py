@@ -15,17 +15,17 @@ from provd.web.json_views import View, rfc3339
 Pairs = Sequence[tuple[str, str]]
 
 
-def installation(plan: InstallPlan | str) -> Pairs:
+def installation(plan: InstallPlan | str, *, is_node: bool) -> Pairs:
     """Empty if a rebuild cannot be planned."""
     if isinstance(plan, str):
         return ()
-    address = plan.address
+    address, unset = plan.address, "the one it has now" if is_node else "from DHCP"
     return (
         ("Product", plan.product.label),
         ("Disks", ", ".join(plan.disks)),
         ("File system", " ".join(filter(None, [plan.filesystem, plan.raid]))),
         ("Name", plan.fqdn),
-        ("Address", f"{address.cidr} via {address.gateway}, DNS {address.dns}" if address else "from DHCP"),
+        ("Address", f"{address.cidr} via {address.gateway}, DNS {address.dns}" if address else unset),
         ("Management NIC", plan.management_nic or "the one it boots from"),
         ("Time zone", plan.timezone),
         ("Keyboard", plan.keyboard),
