@@ -74,19 +74,18 @@ async function check(wanted) {
   try {
     report = await post(`${path}/install?dry_run=true`, wanted);
     return report.checks;
-  } catch (problem) {
-    // Without this, a refused request would look like one without warnings.
-    report = { checks: [{ message: problem.message, advice: "" }] };
-    throw problem;
   } finally {
     if (mine === checked && byId("add-form")) showWarnings(report);
   }
 }
 
 async function checkChanges() {
-  if (!byId("add-form") || checked === subject(request()) || !request().disks.length) return;
-  await check(request()).catch((problem) => {
+  const wanted = byId("add-form") && request();
+  if (!wanted?.hostname || !wanted.disks.length || checked === subject(wanted)) return;
+  await check(wanted).catch((problem) => {
     if (!(problem instanceof Problem)) throw problem;
+    // Without this, a refused request would look like one without warnings.
+    if (checked === subject(wanted) && byId("add-form")) showWarnings({ checks: [{ message: problem.message, advice: "" }] });
   });
 }
 

@@ -125,6 +125,8 @@ class MachineAdder:
         inspection = self.fleet.store.read(lambda db: _shown(db, host, request.inspection))
         _check_disks(inspection, request.disks)
         future = evolve(host, hostname=request.hostname, options=self._options(host, request))
+        # The first check spares a node of that name a visit. The second knows the cluster's newest list.
+        self.fleet.store.read(lambda db: _check_free(db, host, request))
         facts = await self.rebuilds.preflight.collect(host_id, future=future)
         self.fleet.store.read(lambda db: _check_free(db, host, request))
         facts = evolve(facts, accept_untested=request.accept_untested)
