@@ -88,6 +88,8 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
     )
     if misses_votes or has_old_list or lacks_only_quorum(readings):
         message = "The cluster has no quorum: no guest can start, and its configuration is read-only."
+        if has_old_list:
+            message = "No node that provd reaches has quorum, so no guest can start on those."
         yield Concern(name="quorum", message=message, action=CHECK_CLUSTER, is_urgent=True)
     for report in reports:
         attempt, host = report.saving, report.host

@@ -41,11 +41,10 @@ class Poll:
     renewed: list[RememberedMember] = Factory(list)
     """Those that serve another certificate than the pinned one."""
 
-    @property
-    def refusal(self) -> str:
+    def refusal(self, name: str) -> str:
         """Why the contact of a node is unknown."""
         if self.answers:
-            return "there is no answer, and no node with quorum to ask"
+            return self.refusals.get(name, "there is no answer, and no node with quorum to ask")
         return next(iter(self.refusals.values()), "")
 
     @property

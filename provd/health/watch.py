@@ -195,7 +195,7 @@ def _seen(name: str, old: Reading, found: Poll, at: datetime) -> Reading:
     return evolve(
         old,
         contact=contact,
-        refusal=found.refusal if contact is Contact.UNKNOWN else "",
+        refusal=found.refusal(name) if contact is Contact.UNKNOWN else "",
         away_since=None if contact is Contact.ONLINE else old.away_since or at,
         quorate=best is None or best.status.quorate,
         ha_maintenance=old.ha_maintenance if closed is None else name in closed,

@@ -3,6 +3,7 @@
 from contextlib import suppress
 
 import pytest
+from attrs import evolve
 
 from cluster.served_cluster import NET
 from cluster.status.test_monitor import of, open_lab
@@ -46,6 +47,13 @@ async def test_no_node_is_online_by_an_old_list(tmp_path, stopped, dead, contact
         await lose(lab, stopped, dead)
         found = await poll(lab.connection)
     assert [found.contact(name) for name in NODES] == contacts.split()
+
+
+async def test_an_old_list_does_not_hide_why_a_node_refuses(tmp_path):
+    async with open_lab(tmp_path) as lab:
+        await lose(lab, "pve2", "pve1 pve3")
+        found = evolve(await poll(lab.connection), refusals={"pve1": "it has another certificate"})
+    assert ["certificate" in found.refusal(name) for name in ("pve1", "pve3")] == [True, False]
 
 
 async def test_a_node_with_quorum_is_believed(tmp_path):
