@@ -10,7 +10,7 @@ import pytest
 from provd.cli.commands import provd
 from provd.domain.checks import blocked
 from provd.domain.text.labels import CHECKS
-from provd.preflight.preflight import Report
+from provd.preflight.preflight import PreflightReport
 from provd.store.database import now
 from provd.web.app import create_app
 from provd.web.http.openapi import document
@@ -86,7 +86,9 @@ async def test_no_docstring_that_users_read_has_an_old_word(parts):  # noqa: F81
 
 @pytest.mark.parametrize("name", CHECKS)
 def test_a_verdict_names_its_checks_as_the_list_does(name):
-    report = Report(host_id=1, hostname="pve1", at=now(), checks=(blocked(name, "No.", advice="Wait."),))
+    report = PreflightReport(
+        host_id=1, hostname="pve1", at=now(), checks=(blocked(name, "No.", advice="Wait."),)
+    )
     assert report.message.endswith(f"({CHECKS[name]}).")
 
 

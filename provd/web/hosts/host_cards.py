@@ -15,7 +15,7 @@ from provd.web.json_views import View, rfc3339
 Pairs = Sequence[tuple[str, str]]
 
 
-def installation(plan: InstallPlan | str, *, is_node: bool) -> Pairs:
+def installation(plan: InstallPlan | str, *, is_node: bool = False) -> Pairs:
     """Empty if a rebuild cannot be planned."""
     if isinstance(plan, str):
         return ()

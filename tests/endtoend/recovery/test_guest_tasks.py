@@ -70,7 +70,8 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         assert await actions(world) == {vmid: ["replica"] if vmid in (101, 103) else [] for vmid in CONFIGS}
         await world.call("POST", PATH, {"guests": [{"vmid": 102, "action": "restore"}]}, expect=409)
         await world.call("POST", "/api/cluster")
-        assert "only a replica can start" in (await world.client.get("/hosts/1")).text
+        page = (await world.client.get("/hosts/1")).text
+        assert ("only a replica can start" in page, "from DHCP" in page) == (True, False)
         for words in ((), ("--restore", "102", "-y"), ("--restore-guest", "102", "-y")):
             said = await provd("host", "guests", "pve3", *words, config=world.lab.configuration)
             assert "only a replica can start" in " ".join(said.err.split())

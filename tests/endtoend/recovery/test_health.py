@@ -84,6 +84,7 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
         assert 'provd_node_health{node="pve3",status="well"} 0.0' in metrics
         status = await provd("status", config=config)
         assert (status.status, "provd host replace pve3" in " ".join(status.out.split())) == (0, True)
+        assert "; 1 of them offline" in status.out
         assert "offline for" in (await provd("host", "list", config=config)).out
         checked = json.dumps(await world.call("GET", "/api/cluster"))
         assert ("provd host replace pve3" in checked, "delnode" in checked) == (True, False)
