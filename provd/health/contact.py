@@ -62,7 +62,9 @@ class Poll:
         if answer.status.quorate:
             return answer.online
         running = answer.online & self.running
-        return frozenset(one for one in running if answer.name in self.answers.get(one, answer).online)
+        confirmed = frozenset(one for one in running if answer.name in self.answers.get(one, answer).online)
+        is_alone_with_old_list = confirmed == {answer.name} != answer.online
+        return frozenset() if is_alone_with_old_list else confirmed
 
     def contact(self, name: str) -> Contact:
         if (best := self.best) is None:

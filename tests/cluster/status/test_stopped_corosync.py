@@ -39,7 +39,7 @@ async def lose(lab, stopped, dead):
         ("pve1", "", "cut_off online online"),
         ("pve1", "pve3", "cut_off online offline"),
         ("pve1 pve3", "", "cut_off online cut_off"),
-        ("pve2", "pve1 pve3", "unknown online unknown"),
+        ("pve2", "pve1 pve3", "unknown cut_off unknown"),
     ],
 )
 async def test_no_node_is_online_by_an_old_list(tmp_path, stopped, dead, contacts):

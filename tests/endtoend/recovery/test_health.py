@@ -199,3 +199,6 @@ async def test_a_node_without_corosync_does_not_vouch_for_a_dead_one(tmp_path):
         await world.power_off(machine)
         nodes, attention = await health(world)
         assert (nodes["pve3"]["status"], "quorum" in attention) == ("unknown", True)
+        assert nodes["pve1"]["status"] == "offline"
+        await world.call("POST", "/api/cluster")
+        assert "<dt>Cluster</dt><dd>Unknown" in (await world.client.get("/hosts/1")).text
