@@ -1,6 +1,7 @@
 """Common options of the commands, tables, results of checks, and questions."""
 
 import json
+import re
 import shutil
 import sys
 import textwrap
@@ -173,6 +174,7 @@ def check_lines(checks: Sequence[Mapping[str, Any]], width: int) -> Iterator[str
 
 
 def folded(text: str, width: int, indent: str) -> str:
-    return f"\n{indent}".join(
-        textwrap.wrap(text, max(width, 30), break_long_words=False, break_on_hyphens=False)
-    )
+    """What stands in backticks stays on one line, so that it can be copied."""
+    glued = re.sub("`[^`]*`", lambda code: code[0].replace(" ", "\0"), text)
+    lines = textwrap.wrap(glued, max(width, 30), break_long_words=False, break_on_hyphens=False)
+    return f"\n{indent}".join(lines).replace("\0", " ")

@@ -28,6 +28,7 @@ class Access:
     token: str = ""
     """USER@REALM!ID; empty: there is none."""
     key: bool
+    public_key: str = ""
     ssh_results: Mapping[str, SshFailed | None] | None = None
     """By member: the error, if there is one. None: not tried."""
 
@@ -115,18 +116,18 @@ def judge_ssh(cluster: Cluster, access: Access) -> Iterator[Check]:
         return
     failed = {name: error for name, error in sorted(access.ssh_results.items()) if error}
     for name, error in failed.items():
-        yield warning("SSH", f"SSH to {name} failed: {error}.", advice=ssh_advice(name, error))
+        yield warning("SSH", f"SSH to {name} failed: {error}.", advice=ssh_advice(access, name, error))
     if working := sorted(access.ssh_results.keys() - failed.keys()):
         yield ok("SSH", f"SSH works on {', '.join(working)}.")
     elif failed:
         yield blocked(
-            "SSH", "SSH works on none of the nodes.", advice=ssh_advice(*next(iter(failed.items())))
+            "SSH", "SSH works on none of the nodes.", advice=ssh_advice(access, *next(iter(failed.items())))
         )
 
 
-def ssh_advice(name: str, error: SshFailed) -> str:
+def ssh_advice(access: Access, name: str, error: SshFailed) -> str:
     if isinstance(error, AuthRefused):
-        return "Add the public key to /etc/pve/priv/authorized_keys."
+        return f"On {name}, add the line `{access.public_key}` to /etc/pve/priv/authorized_keys."
     if isinstance(error, HostKeyMismatch):
         return f"If {name} was reinstalled, run `provd cluster forget {name}` to accept its new host key."
     return f"Check that {name} and its sshd are running, and that its firewall lets provd in."
@@ -176,7 +177,8 @@ def judge_members(cluster: Cluster) -> Iterator[Check]:
         yield warning(
             "members",
             f"{name} is offline.",
-            advice=f"Start it. If it is dead, run `provd host replace {name.lower()}`.",
+            advice="Start it. If it runs, check its network and corosync. If it is dead, run "
+            f"`provd host replace {name.lower()}`.",
         )
 
 

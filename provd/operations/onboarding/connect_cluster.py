@@ -177,7 +177,9 @@ class ClusterConnector:
             if failures and not force:
                 raise ClusterFailed(
                     f"token and key could not be removed: {'; '.join(failures)}",
-                    advice=["Try again when the cluster has quorum, or disconnect anyway"],
+                    advice=[
+                        "Try again when `provd cluster check` finds SSH and quorum, or disconnect anyway"
+                    ],
                 )
 
             left += [f"Destroy the {one.machine}, which a test has left" for one in tests]

@@ -17,13 +17,14 @@ from cluster.served_cluster import NET, TOKEN, proxmox_section, served_cluster
 from deploy.lab.cluster import Cluster
 from deploy.lab.homelab import free_port
 from example_config import cluster_access
+from provd.cli.output import check_lines
 from provd.cluster.api.logins import Logins
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.credentials.files import ClusterCredentials
 from provd.cluster.ssh.member_keys import MemberKeys
 from provd.cluster.status.monitor import ClusterMonitor, ClusterSnapshot, snapshot_view
 from provd.config.provisioning import SshSection
-from provd.domain.checks import Check, Result
+from provd.domain.checks import Check, Result, checks_view
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import members
@@ -254,6 +255,9 @@ async def test_tests_ssh_and_pins_host_keys(tmp_path: Path) -> None:
             pinned = {one.name: one.ssh_host_keys for one in lab.store.read(members.everyone)}
             assert len(pinned["pve1"]) == 1
             assert pinned["pve3"] == ()
+            stranger = KeyPair.generate("a key that is not authorized")
+            look = await lab.open_watch(evolve(credentials, key=stranger), port).look(check_ssh=True)
+            assert stranger.public_line in "".join(check_lines(checks_view(of(look, "SSH")), 60))
         async with open_sshd(tmp_path / "other", key) as port:
             look = await lab.open_watch(credentials, port).look(check_ssh=True)
             assert {each.result for each in of(look, "SSH")} == {Result.WARNING, Result.BLOCKED}
