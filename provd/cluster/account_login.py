@@ -55,6 +55,10 @@ class AccountLogin:
     def has_cluster(self) -> bool:
         return self.connection.section.existing_node is not None
 
+    @property
+    def lacks_quorum(self) -> bool:
+        return any(not one.quorate for one in self.store.read(node_readings.everyone).values())
+
     def nodes(self) -> list[Candidate]:
         """Those that may get a password, in the order in which to ask them.
 

@@ -17,7 +17,7 @@ from provd.cluster.account_login import AccountLogin, LoginNode, Realm
 from provd.cluster.api.member import Ticket
 from provd.cluster.connect import login
 from provd.cluster.connection import Candidate
-from provd.domain.accounts import realm_of
+from provd.domain.accounts import ROOT, realm_of
 from provd.domain.errors import ClusterFailed, Refused
 from provd.domain.text.secrets import Secret
 from provd.store.cluster import accounts
@@ -116,6 +116,11 @@ class AccountSignIn:
                 raise NotSignedIn(
                     "This realm uses OpenID Connect, which works only on the pages of Proxmox VE. "
                     "Use an account of another realm, or a sign-in link."
+                )
+            if name != ROOT and self.cluster.lacks_quorum:
+                raise NotSignedIn(
+                    "The cluster has no quorum, so a node may not know that an account was disabled. Sign in "
+                    "as root@pam, or use a sign-in link."
                 )
             account = _with_role(name, chosen, self.cluster.store.read(accounts.roles))
             refuse_at = trio.current_time() + REFUSAL_SECONDS

@@ -189,6 +189,16 @@ async def test_a_node_that_is_cut_off_is_asked_last_and_only_without_quorum(lab,
     assert [one.name for one in AccountLogin(lab.parts.cluster_connection, lab.parts.store).nodes()] == asked
 
 
+@pytest.mark.parametrize("user", ["anna", "nobody"])
+async def test_without_quorum_only_root_signs_in(lab, user):
+    await lab.give("anna@pve", "admin")
+    readings = {"pve1": Reading(contact=Contact.ONLINE, quorate=False)}
+    await lab.parts.store.write(lambda db: node_readings.replace_all(db, readings))
+    assert "no quorum" in await alert(await lab.browser().sign_in(user, realm="pve"))
+    assert (await lab.browser().sign_in()).status_code == 303
+    assert lab.logins == [("pve1", "root@pam")]
+
+
 async def test_the_old_quorum_of_a_node_that_is_away_leaves_nobody_out(lab):
     readings = {name: Reading(contact=Contact.SILENT, quorate=True) for name in ("pve1", "pve2", "pve3")}
     await lab.parts.store.write(lambda db: node_readings.replace_all(db, readings))
