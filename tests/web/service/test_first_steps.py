@@ -53,6 +53,14 @@ async def test_closing_the_guide_hides_no_other_problem(parts):
     assert "it broke" in Page(await html(parts, "/")).text
 
 
+async def test_another_problem_does_not_bring_back_what_is_put_off(tmp_path):
+    async with new_installation(tmp_path) as parts:
+        parts.fleet.failed_tasks["a task"] = (now(), "it broke")
+        await choose(parts, "closed")
+        text = Page(await html(parts, "/")).text
+        assert ("it broke" in text, "Root password" in text) == (True, False)
+
+
 async def test_an_unknown_choice_is_refused(parts):
     assert (await choose(parts, "never")).status_code == 422
 
