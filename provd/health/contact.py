@@ -63,7 +63,7 @@ class Poll:
             return answer.online
         running = answer.online & self.running
         confirmed = frozenset(one for one in running if answer.name in self.answers.get(one, answer).online)
-        is_alone_with_old_list = confirmed == {answer.name} != answer.online
+        is_alone_with_old_list = confirmed == {answer.name} and confirmed != answer.online
         return frozenset() if is_alone_with_old_list else confirmed
 
     def contact(self, name: str) -> Contact:

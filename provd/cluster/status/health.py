@@ -27,8 +27,8 @@ class Access:
     password: bool
     token: str = ""
     """USER@REALM!ID; empty: there is none."""
-    key: bool
-    public_key: str = ""
+    public_key: str
+    """A line for `authorized_keys`; empty: there is no key."""
     ssh_results: Mapping[str, SshFailed | None] | None = None
     """By member: the error, if there is one. None: not tried."""
 
@@ -89,7 +89,7 @@ def judge_access(access: Access) -> Iterator[Check]:
             "for the password at each rebuild.",
             advice=f"{CONNECT} Or set credentials.cluster_token_file: see `provd manual cluster`.",
         )
-    if not access.key:
+    if not access.public_key:
         yield warning(
             "SSH key",
             "There is no SSH key: provd cannot put nodes into HA maintenance, stop the old system of a "
@@ -112,7 +112,7 @@ def judge_unseen(survey: Survey, access: Access) -> Iterator[Check]:
 
 
 def judge_ssh(cluster: Cluster, access: Access) -> Iterator[Check]:
-    if not access.key or access.ssh_results is None:
+    if not access.public_key or access.ssh_results is None:
         return
     failed = {name: error for name, error in sorted(access.ssh_results.items()) if error}
     for name, error in failed.items():

@@ -171,7 +171,6 @@ class ClusterMonitor:
             access = Access(
                 password=known.password is not None,
                 token=known.token.name if known.token else "",
-                key=known.key is not None,
                 public_key=known.key.public_line if known.key else "",
                 ssh_results=self._ssh_results,
             )

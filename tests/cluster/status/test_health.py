@@ -19,7 +19,10 @@ PIN = ":".join(["AA"] * 32)
 OTHER = ":".join(["BB"] * 32)
 SECTION = ProxmoxSection(existing_node=ip_address("10.0.0.1"), join_fingerprint=PIN)
 EQUIPPED = Access(
-    password=False, token="provd@pve!reads", key=True, ssh_results=dict.fromkeys(("pve1", "pve2", "pve3"))
+    password=False,
+    token="provd@pve!reads",
+    public_key="ssh-ed25519 AAAA provd",
+    ssh_results=dict.fromkeys(("pve1", "pve2", "pve3")),
 )
 
 
@@ -99,7 +102,7 @@ def test_an_offline_member() -> None:
     ("access", "check", "words"),
     [
         (evolve(EQUIPPED, token=""), "access", "cluster_token_file"),
-        (evolve(EQUIPPED, key=False), "SSH key", "provd cluster connect"),
+        (evolve(EQUIPPED, public_key=""), "SSH key", "provd cluster connect"),
     ],
 )
 def test_missing_credentials(access: Access, check: str, words: str) -> None:
