@@ -29,7 +29,7 @@ def _start(
         if (finding := findings.get(order.vmid)) is None:
             raise Conflict(f"guest {order.vmid} is not on the list of {host.hostname}")
         if order.action not in finding.actions:
-            why = finding.message if finding.is_node_online else only_replicas(finding.node)
+            why = finding.message + ("" if finding.is_node_online else f" {only_replicas(finding.node)}")
             raise Conflict(f"“{order.action}” is not possible for guest {order.vmid}. {why}")
     guest_tasks.put_orders(change.db, operation.id, orders)
     chosen = ", ".join(f"{one.vmid} ({one.action})" for one in orders.guests)

@@ -69,6 +69,9 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         assert await actions(world, "?listed_only=true") == {}
         assert await actions(world) == {vmid: ["replica"] if vmid in (101, 103) else [] for vmid in CONFIGS}
         await world.call("POST", PATH, {"guests": [{"vmid": 102, "action": "restore"}]}, expect=409)
+        [lost] = (one for one in (await world.call("GET", PATH))["guests"] if one["vmid"] == 104)
+        refusal = await world.call("POST", PATH, {"guests": [{"vmid": 104, "action": "replica"}]}, expect=409)
+        assert lost["message"] in refusal["detail"]
         await world.call("POST", "/api/cluster")
         page = (await world.client.get("/hosts/1")).text
         assert ("only a replica can start" in page, "from DHCP" in page) == (True, False)
