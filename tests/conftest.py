@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 from hypothesis import settings
 
+import known_warnings
 from provd.images import mirror
 from provd.store import database
 from provd.store.database import Db, Store, open_store
@@ -70,6 +71,10 @@ WORKERS = {
     "endtoend/cluster/test_unknown_is_not_safe.py": 3,
 }
 """Long tests, and the worker that begins with them. All but the first share the other ones of `endtoend`."""
+
+
+def pytest_configure(config: pytest.Config) -> None:
+    config.addinivalue_line("filterwarnings", known_warnings.FILTER)
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

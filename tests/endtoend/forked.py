@@ -17,6 +17,8 @@ from pathlib import Path
 import trio
 from attrs import frozen
 
+from known_warnings import UNSENT_BODY
+
 _context = get_context("forkserver")
 # The first ones are loaded only when they are used, which would be in each process again.
 _context.set_forkserver_preload(
@@ -97,8 +99,7 @@ def _run(
     os.environ.update(environ)
     sys.argv = ["provd", *arguments]
     warnings.simplefilter("error")
-    # httpcore does not close the iterator over a body in memory if the request is cancelled while it is sent.
-    warnings.filterwarnings("ignore", r"Async generator 'httpx\._content\.ByteStream", ResourceWarning)
+    warnings.filterwarnings("ignore", UNSENT_BODY, ResourceWarning)
     if before is not None:
         before()
     sys.exit(main(arguments))

@@ -32,6 +32,7 @@ from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machine.member import Member
 from endtoend.forked import ForkedProcess, start_provd
 from endtoend.live_image import import_live_image
+from known_warnings import STRICT
 from provd.domain.activity import Event
 from provd.domain.lifecycle import State
 from provd.store.database import open_store
@@ -136,7 +137,7 @@ class World:
         if environ:
             with self.log.open("ab") as log:
                 self.daemon = await trio.lowlevel.open_process(
-                    [sys.executable, "-W", "error", "-m", "provd", *arguments],
+                    [sys.executable, *STRICT, "-m", "provd", *arguments],
                     stdin=DEVNULL,
                     stdout=log,
                     stderr=log,

@@ -18,6 +18,7 @@ from deploy.lab.homelab import Lab, free_port, prepare, serve_files
 from deploy.lab.machine.firmware import NETWORK, BootOrder
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machines import MACHINES
+from known_warnings import STRICT
 from lab.scripted_daemon import scripted_daemon
 from timeouts import TIMEOUT
 
@@ -168,8 +169,7 @@ async def test_a_running_lab(tmp_path: Path) -> None:
     made = prepare(tmp_path / "lab", port=free_port())
     command = [
         sys.executable,
-        "-W",
-        "error",
+        *STRICT,
         "-m",
         "deploy.lab",
         "run",

@@ -245,3 +245,21 @@ async def test_a_cancelled_handshake_leaves_no_connection() -> None:
             nursery.cancel_scope.cancel()
     finally:
         gc.enable()
+
+
+async def test_a_request_that_is_cancelled_while_it_sends_leaves_no_connection() -> None:
+    """The body is larger than the buffers of both sockets, so the client still sends when it is cancelled."""
+    body = bytes(64 << 20)
+    [listener] = await trio.open_tcp_listeners(0, host="127.0.0.1")
+    url = f"http://127.0.0.1:{listener.socket.getsockname()[1]}/"
+    with trio.fail_after(TIMEOUT):
+        async with listener, open_client() as client, trio.open_nursery() as asking:
+            asking.start_soon(partial(client.post, url, content=body))
+            server = await listener.accept()
+            async for received in server:
+                if received.endswith(b"\0"):
+                    break
+            asking.cancel_scope.cancel()
+        async with server:
+            rest = sum([len(chunk) async for chunk in server])
+    assert rest + received.count(0) < len(body)
