@@ -56,8 +56,10 @@ class AccountLogin:
         return self.connection.section.existing_node is not None
 
     @property
-    def lacks_quorum(self) -> bool:
-        return any(not one.quorate for one in self.store.read(node_readings.everyone).values())
+    def sees_quorum(self) -> bool:
+        """False also if provd cannot read the cluster, or has not done so yet."""
+        readings = self.store.read(node_readings.everyone).values()
+        return any(one.contact is Contact.ONLINE and one.quorate for one in readings)
 
     def nodes(self) -> list[Candidate]:
         """Those that may get a password, in the order in which to ask them.
@@ -82,7 +84,7 @@ class AccountLogin:
         )
         readings = self.store.read(node_readings.everyone)
         away = {name for name, reading in readings.items() if reading.contact is not Contact.ONLINE}
-        if any(one.contact is Contact.ONLINE and one.quorate for one in readings.values()):
+        if self.sees_quorum:
             usable = (one for one in usable if one.name.lower() not in away)
         return sorted(usable, key=lambda one: (one.name.lower() in away, one.address != configured.address))
 

@@ -117,10 +117,10 @@ class AccountSignIn:
                     "This realm uses OpenID Connect, which works only on the pages of Proxmox VE. "
                     "Use an account of another realm, or a sign-in link."
                 )
-            if name != ROOT and self.cluster.lacks_quorum:
+            if name != ROOT and not self.cluster.sees_quorum:
                 raise NotSignedIn(
-                    "The cluster has no quorum, so a node may not know that an account was disabled. Sign in "
-                    "as root@pam, or use a sign-in link."
+                    "provd cannot confirm that the cluster has quorum, so a node may not know that an "
+                    "account was disabled. Sign in as root@pam, or use a sign-in link."
                 )
             account = _with_role(name, chosen, self.cluster.store.read(accounts.roles))
             refuse_at = trio.current_time() + REFUSAL_SECONDS

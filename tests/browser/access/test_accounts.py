@@ -10,6 +10,7 @@ def test_an_account_gets_a_role_and_signs_in_with_its_second_factor(lab, visit, 
     witness.announce("status of 401")
     with lab.world.cluster.edit() as state:
         state.accounts["anna@pve"] = Account(password="her password", tfa="totp recovery")
+    lab.call("POST", "/api/cluster")  # provd has just started, and has not seen the quorum yet.
     admin = visit(lab, motion="reduce")
     open_page(admin, "/access")
     admin.get_by_role("button", name="Add an account").click()

@@ -17,7 +17,9 @@ from deploy.lab.cluster import Cluster, https_server
 from deploy.lab.cluster.state import Account
 from provd.config.provisioning import load_config
 from provd.domain.activity import Event
+from provd.domain.health import Contact, Reading
 from provd.store import activity
+from provd.store.cluster import node_readings
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.web.http import account_sign_in, auth, first_access
@@ -139,5 +141,7 @@ async def open_lab(directory: Path, monkeypatch: pytest.MonkeyPatch) -> AsyncIte
         with cluster.edit() as state:
             state.accounts[ANNA] = Account(password=ANNAS_PASSWORD)
         await parts.cluster_connection.member(PASSWORD)
+        readings = {f"pve{number}": Reading(contact=Contact.ONLINE) for number in (1, 2, 3)}
+        await parts.store.write(lambda db: node_readings.replace_all(db, readings))
         logins.clear()
         yield Lab(cluster, parts, create_app(parts), logins)

@@ -190,13 +190,21 @@ async def test_a_node_that_is_cut_off_is_asked_last_and_only_without_quorum(lab,
 
 
 @pytest.mark.parametrize("user", ["anna", "nobody"])
-async def test_without_quorum_only_root_signs_in(lab, user):
+@pytest.mark.parametrize(
+    "readings",
+    [
+        pytest.param({"pve1": Reading(contact=Contact.ONLINE, quorate=False)}, id="lost"),
+        pytest.param({"pve1": Reading(contact=Contact.UNKNOWN)}, id="provd is refused"),
+        pytest.param({"pve1": Reading(contact=Contact.SILENT)}, id="no response"),
+        pytest.param({}, id="never read"),
+    ],
+)
+async def test_without_a_known_quorum_only_root_signs_in(lab, user, readings):
     await lab.give("anna@pve", "admin")
-    readings = {"pve1": Reading(contact=Contact.ONLINE, quorate=False)}
     await lab.parts.store.write(lambda db: node_readings.replace_all(db, readings))
-    assert "no quorum" in await alert(await lab.browser().sign_in(user, realm="pve"))
+    assert "has quorum" in await alert(await lab.browser().sign_in(user, ANNAS_PASSWORD, "pve"))
     assert (await lab.browser().sign_in()).status_code == 303
-    assert lab.logins == [("pve1", "root@pam")]
+    assert [account for _, account in lab.logins] == ["root@pam"]
 
 
 async def test_the_old_quorum_of_a_node_that_is_away_leaves_nobody_out(lab):
