@@ -26,6 +26,7 @@ from paramiko.common import (
 from deploy.lab.machine.processes import kill_tree
 
 _CHUNK = 32768
+_HUNG_UP = (OSError, EOFError, paramiko.SSHException)
 
 
 class _Session(paramiko.ServerInterface):
@@ -88,7 +89,7 @@ class _Session(paramiko.ServerInterface):
         self.running.discard(process.pid)
         process.stdout.close()
         process.stderr.close()
-        with suppress(OSError, paramiko.SSHException):
+        with suppress(*_HUNG_UP):
             channel.send_exit_status(status if status >= 0 else 128 - status)
             channel.close()
         feeder.join()
@@ -96,7 +97,7 @@ class _Session(paramiko.ServerInterface):
 
 def _pump(read: Callable[[int], bytes], write: Callable[[bytes], object]) -> None:
     """Copy until the end, or until the reader has left."""
-    with suppress(OSError, paramiko.SSHException):
+    with suppress(*_HUNG_UP):
         while chunk := read(_CHUNK):
             write(chunk)
 
