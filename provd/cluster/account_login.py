@@ -57,7 +57,7 @@ class AccountLogin:
 
     @property
     def sees_quorum(self) -> bool:
-        """False also if provd cannot read the cluster, or has not done so yet."""
+        """At provd's last look. False also if it could not read the cluster, or has never looked."""
         readings = self.store.read(node_readings.everyone).values()
         return any(one.contact is Contact.ONLINE and one.quorate for one in readings)
 

@@ -54,6 +54,14 @@ class NoNode(NotSignedIn):
         super().__init__("No node of the cluster could check the password. Use a sign-in link.")
 
 
+class NoQuorum(NotSignedIn):
+    def __init__(self) -> None:
+        super().__init__(
+            "provd cannot confirm that the cluster has quorum, so a node may not know that an account was "
+            "disabled. Sign in as root@pam, or use a sign-in link. `provd cluster check` shows the cause."
+        )
+
+
 class TooManyAttempts(NotSignedIn):
     status = 429
 
@@ -106,6 +114,7 @@ class AccountSignIn:
         self, user: str, realm: str, password: Secret, browser: Browser
     ) -> Secret | HalfLogin:
         """Returns the secret of a session, unless a second factor is needed. Raises `NotSignedIn`."""
+        self._need_quorum(user if user == ROOT else f"{user}@{realm}")
         with self._attempt(browser):
             found = await self._find()
             if found is None:
@@ -116,11 +125,6 @@ class AccountSignIn:
                 raise NotSignedIn(
                     "This realm uses OpenID Connect, which works only on the pages of Proxmox VE. "
                     "Use an account of another realm, or a sign-in link."
-                )
-            if name != ROOT and not self.cluster.sees_quorum:
-                raise NotSignedIn(
-                    "provd cannot confirm that the cluster has quorum, so a node may not know that an "
-                    "account was disabled. Sign in as root@pam, or use a sign-in link."
                 )
             account = _with_role(name, chosen, self.cluster.store.read(accounts.roles))
             refuse_at = trio.current_time() + REFUSAL_SECONDS
@@ -146,6 +150,7 @@ class AccountSignIn:
         response = login.response_to(half.ticket, code)
         if response is None:
             raise NotSignedIn(f"This is not a valid code. Enter {login.describe(half.kinds)}.")
+        self._need_quorum(half.account)
         with self._attempt(browser), self._recorded(f"the second factor of {half.account}", browser):
             ticket = await self._ask(half.node, half.account, response, half.ticket.ticket)
             if ticket is not None and not ticket.NeedTFA:
@@ -156,6 +161,12 @@ class AccountSignIn:
                 "The code was not accepted. Try a new one. Proxmox VE accepts codes only with quorum, and "
                 "locks TOTP after 8 wrong ones."
             )
+
+    def _need_quorum(self, account: str) -> None:
+        """Called before an attempt counts, so that the refusal does not lock out root@pam."""
+        if account != ROOT and not self.cluster.sees_quorum:
+            self._authenticator.report_refusal("accounts other than root@pam", "provd sees no quorum")
+            raise NoQuorum
 
     async def _find(self) -> LoginNode | None:
         self._found = await self.cluster.find()
@@ -178,6 +189,7 @@ class AccountSignIn:
     async def _ask(self, node: Candidate, account: str, secret: Secret, challenge: str = "") -> Ticket | None:
         try:
             async with self._at_once:
+                self._need_quorum(account)  # It can be lost while other nodes are asked.
                 return await self.cluster.request_ticket(node, account, secret, challenge)
         except ClusterFailed as exc:
             log.warning("could not check the sign-in of %s: %s", account, exc)

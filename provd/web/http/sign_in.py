@@ -24,6 +24,7 @@ from provd.web.http.account_sign_in import (
 )
 from provd.web.http.auth import COOKIE, SESSION_LIFETIME, Authenticator, end_session
 from provd.web.rendering import chosen_theme
+from provd.web.words import prose
 
 Form = Mapping[str, str]
 
@@ -175,7 +176,9 @@ def _next_page() -> str:
 
 async def _page(**values: object) -> str:
     here = _url(_next_page())
-    return await render_template("service/sign-in.html", here=here, theme=chosen_theme(), **values)
+    return await render_template(
+        "service/sign-in.html", here=here, theme=chosen_theme(), prose=prose, **values
+    )
 
 
 async def _second_step(half: HalfLogin, problem: str = "") -> str:

@@ -202,9 +202,29 @@ async def test_a_node_that_is_cut_off_is_asked_last_and_only_without_quorum(lab,
 async def test_without_a_known_quorum_only_root_signs_in(lab, user, readings):
     await lab.give("anna@pve", "admin")
     await lab.parts.store.write(lambda db: node_readings.replace_all(db, readings))
-    assert "has quorum" in await alert(await lab.browser().sign_in(user, ANNAS_PASSWORD, "pve"))
+    for _ in range(10):  # These are no failed attempts.
+        assert "has quorum" in await alert(await lab.browser().sign_in(user, ANNAS_PASSWORD, "pve"))
     assert (await lab.browser().sign_in()).status_code == 303
-    assert [account for _, account in lab.logins] == ["root@pam"]
+    assert (await lab.browser().sign_in("root@pam", realm="pve")).status_code == 303
+    assert [account for _, account in lab.logins] == ["root@pam"] * 2
+    [row] = await lab.history(Event.ACCESS_REFUSED, 1)
+    assert "no quorum" in row
+
+
+async def test_a_quorum_that_is_lost_during_a_sign_in_ends_it(lab, monkeypatch):
+    """Without quorum, the nodes that are cut off would be asked next."""
+    request_ticket = AccountLogin.request_ticket
+
+    async def first_one_dies(login, node, *arguments):
+        if node.name != "pve1":
+            return await request_ticket(login, node, *arguments)
+        await lab.parts.store.write(lambda db: node_readings.replace_all(db, {}))
+        raise ClusterFailed("no response")
+
+    await lab.give(ANNA, "admin")
+    monkeypatch.setattr(AccountLogin, "request_ticket", first_one_dies)
+    assert "has quorum" in await alert(await lab.browser().sign_in(ANNA, ANNAS_PASSWORD))
+    assert lab.logins == []
 
 
 async def test_the_old_quorum_of_a_node_that_is_away_leaves_nobody_out(lab):

@@ -6,7 +6,7 @@ from deploy.lab.cluster.api_access import RECOVERY_KEY, YUBICO_OTP
 from provd.cluster.account_login import AccountLogin
 from provd.cluster.api.member import Ticket
 from provd.domain.activity import Event
-from provd.store.cluster import members
+from provd.store.cluster import members, node_readings
 from provd.web.http import account_sign_in, attempts
 from provd.web.http.auth import COOKIE
 from provd.web.http.sign_in import HALF_LOGIN_COOKIE
@@ -103,3 +103,16 @@ async def test_another_challenge_is_no_session(lab, monkeypatch):
 
     monkeypatch.setattr(AccountLogin, "request_ticket", challenge_again)
     assert (await browser.enter("123456")).status_code == 401
+
+
+async def test_a_code_waits_for_the_quorum(lab):
+    await lab.give(ANNA, "view")
+    with lab.cluster.edit() as state:
+        state.accounts[ANNA].tfa = "totp"
+    browser, readings = lab.browser(), lab.parts.store.read(node_readings.everyone)
+    await browser.sign_in(ANNA, ANNAS_PASSWORD)
+    await lab.parts.store.write(lambda db: node_readings.replace_all(db, {}))
+    for _ in range(10):  # These are no failed attempts.
+        assert "has quorum" in await alert(await browser.enter("123456"))
+    await lab.parts.store.write(lambda db: node_readings.replace_all(db, readings))
+    assert (await browser.enter("123456")).status_code == 303
