@@ -9,20 +9,30 @@ export class Problem extends Error {
   }
 }
 
+// Null for an empty body, or the error page of a proxy.
+function parseJson(text) {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return null;
+  }
+}
+
 export async function call(method, path, body, headers = {}) {
   const request = { method, headers: { Accept: "application/json", ...headers }, cache: "no-store" };
   if (body !== undefined) {
     request.headers["Content-Type"] = "application/json";
     request.body = JSON.stringify(body);
   }
-  let response;
+  let response, text;
   try {
     response = await fetch(path, request);
+    text = await response.text();
   } catch {
     throw new Problem(0, "provd does not respond. Your change may have been made: reload this page before you try again.");
   }
-  if (response.ok && headers["X-Fragment"]) return response.text();
-  const answer = response.status === 204 ? null : await response.json().catch(() => null);
+  if (response.ok && headers["X-Fragment"]) return text;
+  const answer = parseJson(text);
   if (response.status === 401) throw new Problem(401, "You are signed out. Reload this page to sign in.");
   if (!response.ok) {
     throw new Problem(response.status, answer?.detail || answer?.title || `provd answered ${response.status}.`, answer?.field, answer?.errors);

@@ -65,10 +65,11 @@ async function load() {
   const { pathname, search } = location;
   const headers = { "X-Fragment": "main", "If-None-Match": etag };
   const response = await fetch(pathname + search, { cache: "no-store", redirect: "manual", headers }).catch(() => null);
-  if (!response || response.status >= 500) throw new Problem(0, "provd does not answer.");
+  const html = await response?.text().catch(() => undefined);
+  if (html === undefined || response.status >= 500) throw new Problem(0, "provd does not answer.");
   // Unchanged, signed out or removed.
   if (!response.ok) return;
-  const page = new DOMParser().parseFromString(await response.text(), "text/html");
+  const page = new DOMParser().parseFromString(html, "text/html");
   if (pathname + search !== location.pathname + location.search) return;
   etag = response.headers.get("ETag");
   const next = page.getElementById("main");

@@ -15,6 +15,12 @@ from playwright.sync_api import BrowserContext, CDPSession, ConsoleMessage, Requ
 SERIOUS = ("error", "warning", "assert")
 """Of what a console takes."""
 
+GONE = (
+    "ERR_CONNECTION_(REFUSED|RESET|CLOSED)|ERR_INCOMPLETE_CHUNKED_ENCODING|ERR_CONTENT_LENGTH_MISMATCH"
+    "|ERR_EMPTY_RESPONSE|ERR_INTERNET_DISCONNECTED|provd does not answer"
+)
+"""What Chromium and our own scripts say on the console when provd cannot be reached."""
+
 
 @define(eq=False, slots=False)  # Playwright hangs its own attributes on whose method it calls
 class Witness:

@@ -5,16 +5,10 @@ import re
 import pytest
 from playwright.sync_api import Page, expect
 
-from browser.browser_errors import Witness
+from browser.browser_errors import GONE, Witness
 from browser.homelab import Homelab
 from browser.pages import lines, never_loaded_again, numbers, open_page, step, tile, word
 from provd.domain.lifecycle import State
-
-GONE = (
-    "ERR_CONNECTION_(REFUSED|RESET)|ERR_INCOMPLETE_CHUNKED_ENCODING|ERR_EMPTY_RESPONSE"
-    "|ERR_INTERNET_DISCONNECTED|provd does not answer"
-)
-"""What Chromium and our own scripts say on the console when provd cannot be reached."""
 
 
 @pytest.mark.parametrize("end", ["stopped", "killed"])
@@ -67,3 +61,24 @@ def test_a_browser_without_network_catches_up(lab: Homelab, page: Page, witness:
     told = [str(line["id"]) for line in lab.call("GET", "/api/activity?limit=50")["activity"]]
     expect(drawn).to_have_count(len(told))
     assert drawn.evaluate_all("them => them.map((it) => it.dataset.line)") == told
+
+
+CUT_OFF = """async ([file, name, ...given]) => {
+  const module = await import(`/static/${file}`);
+  const whole = window.fetch;
+  const broken = new Response(new ReadableStream({ pull: (body) => body.error(new TypeError()) }));
+  let requests = 0;
+  window.fetch = async (...request) => (requests++ ? whole(...request) : broken);
+  const problem = await module[name](...given).then(() => "", (error) => error.message);
+  window.fetch = whole;
+  return { problem, requests };
+}"""
+"""Calls a function of the page. The connection breaks after the headers of its first response."""
+
+
+def test_a_response_that_is_cut_off_counts_as_none(lab: Homelab, page: Page) -> None:
+    """An action says that its result is unknown. The page requests its content again."""
+    open_page(page, "/settings")
+    for call in (("post", "/api/hosts", {}), ("fragment", "GET", "/api/activity")):
+        assert "does not respond" in page.evaluate(CUT_OFF, ["common/api.js", *call])["problem"]
+    assert page.evaluate(CUT_OFF, ["events/refresh.js", "refresh"])["requests"] >= 2

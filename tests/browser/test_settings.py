@@ -2,13 +2,14 @@
 
 from playwright.sync_api import expect
 
+from browser.browser_errors import GONE
 from browser.homelab import open_homelab
 from browser.pages import never_loaded_again, open_page
 
 
 def test_an_administrator_sets_provd_up(tmp_path, visit, witness, screenshots):
     witness.announce("status of 422")
-    witness.tolerate("ERR_INCOMPLETE_CHUNKED_ENCODING", "ERR_CONNECTION_RESET", "ERR_EMPTY_RESPONSE")
+    witness.tolerate(GONE)
     with open_homelab(tmp_path / "lab") as lab:
         lab.configure(lambda file: (file.pop("pxe"), file["credentials"].pop("root_password_hash")))
         lab.start()
