@@ -127,7 +127,7 @@ def blueprint(
         try:
             result = await offered.with_password(user, realm, Secret(form.get("password", "")), browser)
         except NotSignedIn as exc:
-            return _refusal(await first_step(problem=str(exc), user=user, realm=realm), exc)
+            return _refusal(await first_step(problem=prose(str(exc)), user=user, realm=realm), exc)
         if isinstance(result, Secret):
             return signed_in(result)
         response = await make_response(await _second_step(result))
@@ -145,7 +145,7 @@ def blueprint(
             problem = "The node that has checked your password no longer responds. Enter it again."
             return await first_step(problem=problem, user=half.account), NoNode.status
         except NotSignedIn as exc:
-            return _refusal(await _second_step(half, str(exc)), exc)
+            return _refusal(await _second_step(half, prose(str(exc))), exc)
 
     @pages.post("/sign-out")
     async def sign_out() -> ResponseReturnValue:
@@ -176,9 +176,7 @@ def _next_page() -> str:
 
 async def _page(**values: object) -> str:
     here = _url(_next_page())
-    return await render_template(
-        "service/sign-in.html", here=here, theme=chosen_theme(), prose=prose, **values
-    )
+    return await render_template("service/sign-in.html", here=here, theme=chosen_theme(), **values)
 
 
 async def _second_step(half: HalfLogin, problem: str = "") -> str:
