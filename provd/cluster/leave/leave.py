@@ -52,6 +52,10 @@ class ClusterLeave:
     async def drain(self, context: OperationContext) -> None:
         """Use HA maintenance to move the services away."""
         node, left, given_up = context.node, "", context.safeguards.given_up
+        if not await self._admin.uses_ha(context.password, avoid=node):
+            await context.report(Event.MAINTENANCE_STARTED, f"{node} is in maintenance: it gets no guests")
+            await context.report(Event.MAINTENANCE_DRAINED, "HA has no services, so provd leaves it idle")
+            return
         await self._admin.set_maintenance(node, on=True)
         await context.report(
             Event.MAINTENANCE_STARTED, f"{node} is in HA maintenance: HA migrates its services away"

@@ -29,13 +29,25 @@ async def _start_maintenance(context: Context) -> None:
         services = await context.services.admin.services_on(context.node, context.password)
         moving = ", ".join(service.sid for service in services if not service.stays)
         effect = f", so HA keeps {moving} on other nodes" if moving else ""
-        await context.owe(END_MAINTENANCE.name, f"It is in HA maintenance{effect}.")
+        await context.owe(END_MAINTENANCE.name, f"It is in {'HA ' * bool(moving)}maintenance{effect}.")
     await context.services.leave.drain(context)
+
+
+async def _concerns_ha(context: Context) -> bool:
+    """Whether HA may know of the maintenance. With services, the request can still be in its queue."""
+    admin, node, password = context.services.admin, context.node, context.password
+    try:
+        return await admin.uses_ha(password, avoid=node) or await admin.is_in_maintenance(node, password)
+    except ClusterFailed:
+        return True
 
 
 async def _end_maintenance(context: Context) -> None:
     """HA maintenance outlives a restart (pve-docs, ha-manager.adoc), and a rebuild under one name."""
     node = context.node
+    if not await _concerns_ha(context):
+        await context.report(Event.MAINTENANCE_ENDED, f"the maintenance of {node} has ended")
+        return
     try:
         await context.services.admin.set_maintenance(node, on=False)
     except ClusterFailed as exc:

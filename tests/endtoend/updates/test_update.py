@@ -117,7 +117,7 @@ async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path, monkey
         assert [one["state"] for one in paused["hosts"]] == ["failed", "waiting"]
         failed = await world.operation({"id": paused["hosts"][0]["operation_id"]})
         assert "pve2 did not come back" in failed["cause"]
-        assert world.cluster.read().ha_maintenance == ["pve2"]
+        assert ("end_maintenance",) in world.rows("SELECT step FROM leftovers")
         assert not calls(three, "--force-confold")
 
         await world.power_on_member(two)
