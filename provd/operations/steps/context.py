@@ -40,6 +40,7 @@ from provd.store.cluster import snapshots, updates
 from provd.store.host_changes import Fleet
 from provd.system.polling import Pauses
 from provd.system.ssh import AuthRefused, Completed
+from provd.updates.restart import Restart
 
 ASK_SECONDS = 90.0
 
@@ -188,3 +189,7 @@ class Context(OperationContext):
                 if is_new:
                     await report_lost(self, exc)
                 await pauses.wait()
+
+
+def restart_of(context: Context) -> Restart:
+    return Restart(context.ask, context.run_name, context.node)

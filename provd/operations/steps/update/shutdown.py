@@ -15,18 +15,13 @@ from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, Incomplete
 from provd.domain.text.wording import duration
 from provd.operations.steps import autostart, guests
-from provd.operations.steps.context import Context
+from provd.operations.steps.context import Context, restart_of
 from provd.operations.steps.step import Step, Undo
 from provd.store import leftovers
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
-from provd.updates.restart import Restart
 
 POLL_SECONDS = 2.0
-
-
-def restart_of(context: Context) -> Restart:
-    return Restart(context.ask, context.run_name, context.node)
 
 
 def _owed(context: Context, step: Step) -> Sequence[str]:

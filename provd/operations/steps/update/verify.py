@@ -11,9 +11,8 @@ from provd.domain.cluster.updates import Running
 from provd.domain.errors import ClusterFailed, DeadlinePassed
 from provd.domain.text.wording import duration, listed
 from provd.operations.steps.autostart import START_SECONDS
-from provd.operations.steps.context import Context
+from provd.operations.steps.context import Context, restart_of
 from provd.operations.steps.step import Step
-from provd.operations.steps.update.shutdown import restart_of
 from provd.system.polling import Pauses
 from provd.updates.running import parse_running, running_command
 
