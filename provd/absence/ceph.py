@@ -11,6 +11,11 @@ from provd.profile import ceph as scripts
 from provd.profile.ceph_health import read_status
 from provd.profile.scripts import Run
 
+REMOVE_FIRST = (
+    "First remove its OSDs and services from Ceph. Mark each OSD as out, and destroy it only when "
+    "`ceph osd safe-to-destroy ID` agrees. That needs as many other nodes with OSDs as a pool has copies."
+)
+
 
 def runs_ceph(facts: AbsenceFacts) -> bool:
     """Whether the member itself or the cluster says so."""
@@ -53,7 +58,7 @@ def ceph(absence: Absence, facts: AbsenceFacts) -> Check | None:
             title, f"provd could not read whether {name} runs Ceph.", reason, "Check again in a minute."
         )
     if absence.purpose is Purpose.REMOVAL:
-        return impossible(title, f"{name} runs Ceph.", advice="First remove its OSDs and services from Ceph.")
+        return impossible(title, f"{name} runs Ceph.", advice=REMOVE_FIRST)
     answer = facts.ceph or CephAnswer(objection=f"provd could not ask {name}")
     absent = _absent(facts)
     if answer.objection:

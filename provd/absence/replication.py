@@ -30,10 +30,6 @@ def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
         return (ok if absence.purpose is Purpose.RESTART else warning)(
             NAME, f"{message} provd completes them afterwards."
         )
-    if absence.purpose is Purpose.REMOVAL and facts.is_online:
-        # Proxmox VE can only remove a replica while its node is online.
-        advice = "Remove them first with `pvesr delete JOBID`."
-        return blocked(NAME, f"{name} has the replication jobs {names}.", evidence, advice)
     reachable = {node.name for node in cluster.nodes if node.online or facts.is_this_host(node.name)}
     last = {job.guest for job in jobs if job.source and job.source not in reachable}
     if last := {vmid for vmid in last if not absence.gives_up(vmid)}:
@@ -42,6 +38,10 @@ def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
         advice = "Bring their node back, or recover them from their replicas first."
         guests = tuple(one for one in survey.guests or () if one.vmid in last)
         return evolve(blocked(NAME, message, evidence, advice), guests=guests)
+    if absence.purpose is Purpose.REMOVAL and facts.is_online:
+        # Proxmox VE can only remove a replica while its node is online.
+        advice = "Remove them first with `pvesr delete JOBID`, which also deletes their replicas."
+        return blocked(NAME, f"{name} has the replication jobs {names}.", evidence, advice)
     if absence.purpose is Purpose.REBUILD and (removing := [job.id for job in jobs if job.removing]):
         message = f"These replication jobs are being removed: {listed(removing)}."
         return blocked(NAME, message, evidence, "Wait until `pvesr list` no longer has them.")

@@ -34,5 +34,6 @@ def expiring(own: datetime | None, members: Sequence[Certificate], at: datetime)
         if one.not_after is not None and one.not_after - at <= OVERDUE:
             yield (
                 f"the certificate of node {one.node} expires on {one.not_after:%Y-%m-%d}. Run "
-                "`pvecm updatecerts --force` there, or renew it with ACME"
+                "`pvecm updatecerts --force` and `systemctl restart pveproxy` there. If it is from ACME or "
+                "your own, renew it that way"
             )

@@ -105,7 +105,7 @@ class HostEditor:
         if is_member:
             raise Invalid(
                 f"{host.hostname} is in the cluster, and Proxmox VE cannot rename one. Remove it from the "
-                "cluster, then add it again under the new name",
+                "cluster, then add it again under the new name, which erases its system disk",
                 "hostname",
             )
         if host.retry_until or snapshots.pinned(db, host.id) is not None or leftovers.of(db, host.id):

@@ -46,7 +46,8 @@ class ReadyMarker:
         node = cluster.node(host.hostname) if cluster is not None else None
         if node is None or not node.online:
             raise Conflict(
-                f"{host.hostname} is not online in the cluster: start it and try again, or rebuild it"
+                f"{host.hostname} is not online in the cluster: start it and try again. If it is dead, "
+                "replace it. If it has left the cluster, rebuild it"
             )
         return "it is online in the cluster"
 

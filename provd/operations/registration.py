@@ -85,8 +85,8 @@ class HostRegistry:
         """
         if wanted.hostname not in (None, host.hostname):
             raise Conflict(
-                f"{host.mac} is {host.hostname}, and hosts cannot be renamed: remove it first, then register "
-                f"it as {wanted.hostname}"
+                f"{host.mac} is {host.hostname}, and hosts cannot be renamed this way: run "
+                f"`provd host edit {host.hostname} --name {wanted.hostname}`"
             )
         if wanted.server_type != host.server_type:
             host = self._change_type(change, host, wanted.server_type, by)

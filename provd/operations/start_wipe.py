@@ -113,6 +113,13 @@ class WipeStarter:
 
 def _check_cluster(host: Host, lookup: Lookup) -> Check:
     survey, other = lookup.survey, other_member(host.hostname, lookup)
+    if lookup.is_only_node(host.hostname):
+        return impossible(
+            "cluster",
+            f"{host.hostname} is the only node of its cluster.",
+            advice="Erasing it destroys the cluster and all its guests. If you want that, run "
+            f"`provd cluster disconnect` and `provd cluster forget {host.hostname}` first.",
+        )
     if lookup.node(host.hostname) is not None:
         return impossible(
             "cluster",

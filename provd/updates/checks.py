@@ -1,5 +1,6 @@
 """Whether provd may install what apt plans. Pure functions of what the member has reported."""
 
+import re
 from collections import Counter
 from collections.abc import Iterator
 
@@ -23,6 +24,8 @@ KERNEL_BYTES = 160 << 20
 
 PACKAGES, CACHE, BOOT = "/usr", "/var/cache/apt/archives", "/boot"
 REPOSITORIES = "In Proxmox VE, select the node, then Updates → Repositories."
+_NO_NETWORK = re.compile(r"resolv(e|ing) '|(not|unable to) connect|initiate the connection|timed out", re.I)
+"""How apt says that it has not reached a server."""
 
 
 def check_updates(name: str, found: Updates) -> list[Check]:
@@ -34,11 +37,13 @@ def _repositories(name: str, found: Updates) -> Check:
     if errors := "; ".join(found.repository_errors):
         subscription = "enterprise.proxmox.com" in errors
         cause = "The enterprise repository needs a subscription. " if subscription else ""
-        return impossible(
-            "repositories",
-            f"A repository of {name} fails: {errors}.",
-            advice=f"{cause}Correct or disable it. {REPOSITORIES}",
-        )
+        advice = f"{cause}Correct or disable it. {REPOSITORIES}"
+        if all(map(_NO_NETWORK.search, found.repository_errors)):
+            advice = (
+                f"Check the name server and the gateway of {name}. If one is a guest, start or restore that "
+                f"first. If both work, correct the address of the repository. {REPOSITORIES}"
+            )
+        return impossible("repositories", f"A repository of {name} fails: {errors}.", advice=advice)
     if found.other_releases:
         return warning(
             "repositories",
@@ -94,7 +99,9 @@ def _apt_advice(found: Updates) -> str:
             f"A pin makes apt downgrade {older}, which provd never does. Change the pin in "
             "/etc/apt/preferences.d, or downgrade by hand with `apt-get dist-upgrade`."
         )
-    return "Unless apt still runs there, run `dpkg --configure -a` and `apt-get -f install` on it."
+    return (
+        "Unless apt still runs there, run `dpkg --configure -a` and `apt-get -f install --no-remove` on it."
+    )
 
 
 def _space(name: str, found: Updates) -> Check:

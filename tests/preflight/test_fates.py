@@ -312,6 +312,16 @@ async def test_a_container_only_gets_the_bind_mounts_of_its_backup(lab, in_backu
     assert found.guest.backup_lacks == lacks
 
 
+@pytest.mark.parametrize("has_backup", [True, False])
+@pytest.mark.parametrize("left", ["tank:vm-100-disk-0", "nas:vm-100-disk-0"])
+async def test_a_guest_with_a_disk_that_is_left_gets_a_warning_and_no_restore(lab, left, has_backup):
+    if has_backup:
+        lab.backup(24, SAVED)
+    found = await lab.fate(f"{VM}scsi1: {left}\n")
+    assert found.backup is None
+    assert f"may be left: scsi1 ({left}). Do not restore over this guest" in found.message
+
+
 async def test_a_container_on_several_storages_is_not_restored_onto_one(lab):
     container = "hostname: web\nrootfs: local-lvm:vm-100-disk-0\nmp0: tank:subvol-100-disk-0,mp=/a,backup=1\n"
     lab.backup(24, container, kind="lxc")

@@ -39,7 +39,10 @@ SETTLE_SECONDS = 120.0
 """How long HA may take to act on a request, and a new member to activate its storages."""
 
 MOVE_IT = "Migrate it yourself, with `qm migrate` or `pct migrate` on its node. Then try again."
-STOP_IT = "provd never forces a guest to stop. Run `qm stop` or `pct stop` on its node, then try again."
+STOP_IT = (
+    "provd never forces a guest to stop. Shut it down at its console, then try again. `qm stop` or "
+    "`pct stop` on its node acts like a power cut, so unsaved data is lost."
+)
 
 
 NextMoves = Callable[[Refusals], Awaitable[Sequence[Placement]]]

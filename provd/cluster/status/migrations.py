@@ -274,8 +274,7 @@ def _container(
             if not any(row.shared for row in rows_of_it):
                 volumes[volume.name] = volume.size
         elif not volume.shared:
-            advice = f"remove {volume.key}, or mark it as shared"
-            obstacles.append(f"it uses {volume.name} of {guest.node}: {advice}")
+            obstacles.append(f"it uses {volume.name} of {guest.node} as {volume.key}")
     snapshots = volumes.keys() if config.has_snapshots else ()
     return Migration(
         guest=guest,
@@ -301,12 +300,12 @@ def _fixed_volumes(
     copies_snapshots = {row.storage for row in storages if row.plugintype in _KEEPS_SNAPSHOTS}
     for volume in volumes:
         if volume.startswith("/"):
-            yield f"it uses the disk {volume} of {guest.node}: detach it, or mark it as shared"
+            yield f"it uses the disk {volume} of {guest.node}"
             continue
         if re.search(r":(?:\d+/)?base(?:vol)?-\d+-[^/]+/", volume):
-            yield f"{volume} is a linked clone: migrate it yourself"
+            yield f"{volume} is a linked clone: move it to another storage, and delete the source"
         elif (named := _OWNER.search(volume)) and (owner := int(named[1] or named[2])) != guest.vmid:
             yield f"{volume} belongs to guest {owner}: detach it, or move it to a shared storage"
         stays = volume.partition(":")[0] not in copies_snapshots and not volume.endswith(".qcow2")
         if stays and volume in snapshots:
-            yield f"{volume} has snapshots: delete them"
+            yield f"{volume} has snapshots: delete them if you need no rollback"

@@ -45,6 +45,8 @@ class Place(StrEnum):
 
 GONE = frozenset({Place.SYSTEM_DISK, Place.ABSENT})
 
+RESTORE_BY_HAND = "`provd manual restore-guest`"
+
 _WHERE = {
     Place.SHARED: "is on shared storage",
     Place.PRESENT: "was found",
@@ -166,22 +168,22 @@ def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
     fate = _by_copies(guest)
     replica = guest.replica if _helps(guest.replica, guest) else None
     backup = guest.backup if _helps(guest.backup, guest) and _beats_replica(guest) else None
-    obstacle = _restore_obstacle(guest)
+    left = _may_be_left(guest)
     sentences = [*_losses(guest, fate)]
     if replica is not None:
         sentences.append(f"{replica.node} has a replica that is {_age(replica.at, at)} old.")
         sentences += [*_lacking("The replica", guest.replica_lacks), *guest.start_obstacles]
     if backup is not None and fate is not Fate.KEPT_DISK:
         sentences.append(f"Its newest suitable backup is {_age(backup.at, at)} old: {backup.volume}.")
-        sentences += [*_lacking("The backup", guest.backup_lacks), obstacle]
+        sentences += [*_lacking("The backup", guest.backup_lacks), "" if left else guest.restore_obstacle]
     if fate is not Fate.KEPT_DISK:
-        sentences += _doubts(guest, fate)
+        sentences += [*_doubts(guest, fate), _how_to_keep(guest)]
     can_move = (guest.is_node_online or not guest.has_moved) and not _has(guest, Place.UNREACHABLE)
     return GuestFate(
         guest=guest,
         fate=fate,
         message=" ".join(filter(None, sentences)),
-        backup=None if obstacle else backup,
+        backup=None if left or guest.restore_obstacle else backup,
         replica=replica if can_move else None,
     )
 
@@ -189,8 +191,9 @@ def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
 def _unfinished(guest: GuestRemains) -> str:
     if written := " and ".join(one.name for one in guest.volumes if not one.is_path and one.is_found):
         return (
-            f"A restore was interrupted, so {written} may be half written. "
-            "Remove that with `pvesm free`, and check again."
+            f"A restore runs or was interrupted, so {written} may be half written. When it has ended, delete "
+            "only the volumes that its task log names as created, with `pvesm free VOLUME`, and check again. "
+            f"Any other one may have the only copy of its data: see {RESTORE_BY_HAND}."
         )
     return "A restore runs, or was interrupted."
 
@@ -235,12 +238,20 @@ def _beats_replica(guest: GuestRemains) -> bool:
     return backup.at > replica.at or not backup.holds.isdisjoint(guest.replica_lacks)
 
 
-def _restore_obstacle(guest: GuestRemains) -> str:
+def _may_be_left(guest: GuestRemains) -> list[VolumeFate]:
     """A restore detaches each volume, so none may be left. It does not touch a path that the backup lacks."""
     holds = guest.backup.holds if guest.backup is not None else frozenset()
-    if any(one.place not in GONE for one in guest.volumes if not one.is_path or one.key in holds):
-        return "Some of its disks may be left, so restore it in Proxmox VE, where you can choose its disks."
-    return guest.restore_obstacle
+    return [one for one in guest.volumes if one.place not in GONE and (not one.is_path or one.key in holds)]
+
+
+def _how_to_keep(guest: GuestRemains) -> str:
+    """The warning for a guest that is not whole. It needs no backup, because the owner may know of one."""
+    if not (left := ", ".join(f"{one.key} ({one.name})" for one in _may_be_left(guest))):
+        return ""
+    return (
+        f"These disks may be left: {left}. Do not restore over this guest or remove it, because Proxmox VE "
+        f"would delete them. To keep them, move its configuration aside first, as in {RESTORE_BY_HAND}."
+    )
 
 
 def _losses(guest: GuestRemains, fate: Fate) -> Iterator[str]:
@@ -262,6 +273,7 @@ def _doubts(guest: GuestRemains, fate: Fate) -> Iterator[str]:
         yield f"provd does not use {'; '.join(guest.passed_over)}."
     if guest.unsearched:
         yield f"provd could not look for a copy on {', '.join(guest.unsearched)}."
+        yield "A copy there may be intact. If its server is a guest, bring that back first, and check again."
     if fate is Fate.LOST:
         yield "provd found no replica and no backup that has this data."
 

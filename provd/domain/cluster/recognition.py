@@ -58,6 +58,10 @@ class Lookup:
         cluster = self.survey.cluster if isinstance(self.survey, Survey) else None
         return cluster.node(name) if cluster is not None else None
 
+    def is_only_node(self, name: str) -> bool:
+        cluster = self.survey.cluster if isinstance(self.survey, Survey) else None
+        return cluster is not None and list(cluster.nodes) == [cluster.node(name)]
+
 
 def recognize(
     members: Sequence[MemberMachine],

@@ -196,7 +196,8 @@ async def _renew_key(context: Context) -> str:
         await context.services.membership_lock.release(context.operation)
     if not await uses_key(admin, avoid=context.node):
         message = (
-            "corosync.conf turns authentication off, so no key keeps the old system out: set secauth: on"
+            "corosync.conf turns authentication off, so no key keeps the old system out: set secauth: on. "
+            "That needs a restart of corosync on all nodes, so stop HA first, or it can reset them"
         )
         raise context.incomplete(Event.CLUSTER_KEY_MISSED, message)
     message = f"{', '.join(online)} got a new corosync key: the old system of {context.node} stays out"

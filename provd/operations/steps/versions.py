@@ -223,7 +223,7 @@ async def _keep_drivers(context: Context, found: Updates) -> None:
     lacks = f"kernel {found.next_kernel} lacks the DKMS drivers {missing}"
     message = (
         f"{lacks}, so provd has pinned {found.kernel}. Install the headers of the new kernel, then run "
-        "`proxmox-boot-tool kernel unpin`"
+        "`proxmox-boot-tool kernel unpin` and `proxmox-boot-tool refresh`"
     )
     await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
 

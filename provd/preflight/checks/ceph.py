@@ -11,10 +11,6 @@ from provd.images.installer_mode import version_of
 from provd.preflight.facts import Facts, listed
 from provd.profile.ceph import RELEASES
 
-REMOVE_FIRST = (
-    "Remove its OSDs, monitor, manager and metadata server from Ceph first, and wait until Ceph is healthy."
-)
-
 
 def runs_ceph(facts: Facts) -> bool:
     """Also if only its disks say so."""
@@ -76,7 +72,7 @@ def _kept_or_lost(facts: Facts, evidence: str) -> Check:
     if lost or unplaced or not facts.contents or isinstance(facts.risks, str):
         where = f"on {listed(lost)}" if lost else "if they are on the disks that will be erased"
         message = f"{facts.name} runs Ceph: a rebuild would destroy its OSDs {where}."
-        return impossible("ceph", message, evidence, REMOVE_FIRST)
+        return impossible("ceph", message, evidence, gate.REMOVE_FIRST)
     return facts.untested(
         Untested.CEPH,
         f"{facts.name} runs Ceph. provd keeps its OSDs, but this was not tested with OSDs on real disks.",

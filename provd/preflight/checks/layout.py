@@ -32,7 +32,8 @@ def layout(facts: Facts) -> Check | None:
             "layout",
             f"The installer refuses {_system(plan)} if their sizes differ by more than 10%: "
             f"{' and '.join(disk.detailed for disk in unequal)}.",
-            advice=f"{CHOOSE} You can install on one disk, and add the other with `zpool attach` afterwards.",
+            advice=f"{CHOOSE} You can install on the smaller disk, and add the other with `zpool attach` "
+            "afterwards. That erases it, and it needs a boot partition of its own.",
         )
     if old is not None and old.other_partitions and facts.contents:
         return blocked(

@@ -42,6 +42,6 @@ def joining(facts: Facts) -> Check | None:
                 f"The cluster would lose its quorum while {name} joins: "
                 f"{f'offline: {offline}' if offline else 'a vote is missing'}.",
                 votes,
-                f"Bring {offline or 'more nodes'} back first. Remove nodes that are gone for good: "
-                "`pvecm delnode NAME`.",
+                f"Bring {offline or 'more nodes'} back first, or replace a dead one. Remove a node that is "
+                "gone for good with `pvecm delnode NAME`: it must never start in this network again.",
             )

@@ -13,6 +13,7 @@ from provd.cluster.replace.remains import StorageDefinition, StoredGuest
 from provd.cluster.status.guest_config import Volume, is_true
 from provd.domain.cluster.fates import (
     GONE,
+    RESTORE_BY_HAND,
     Backup,
     GuestFate,
     GuestRemains,
@@ -285,7 +286,7 @@ class FateReader:
         if not storage.is_on(guest.node):
             return f"To restore it, make the storage {storage.storage} available on {guest.node}."
         if guest.kind == "lxc" and len({one.storage for one in guest.disks} - {""}) > 1:
-            return "Its volumes are on several storages, so restore it with `pct restore`, and name each one."
+            return f"Its volumes are on several storages, so restore it by hand, as in {RESTORE_BY_HAND}."
         rules = await self.witnesses.ask(self.view.online, backups.read_id_rules)
         if isinstance(rules, NoAnswer):
             return f"provd could not read the options of the datacenter ({rules.reason})."

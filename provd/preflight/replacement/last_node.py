@@ -156,7 +156,8 @@ def held_back(files: ClusterFiles) -> Iterator[str]:
     if storages := files.held(STORAGE):
         yield f"provd does not bring Ceph back, and disables {listed(storages, 20)}. Keep its disks."
     if files.has_qdevice:
-        yield "The cluster has no QDevice until you run `pvecm qdevice setup`."
+        yield "The cluster has no QDevice until you run `pvecm qdevice setup ADDRESS`."
+        yield "That needs an even number of nodes, all online."
 
 
 def saved_fates(files: ClusterFiles, node: str, dead: DeadNode, at: datetime) -> list[GuestFate]:

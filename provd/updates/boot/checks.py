@@ -6,6 +6,10 @@ from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.text.wording import listed
 from provd.updates.boot.facts import LostModule, NextBoot, Partition
 
+BY_HAND = (
+    "First run `provd host maintenance HOST on`. It migrates the guests, and warns if the other nodes would "
+    "lose their quorum, in which case HA can reset them."
+)
 _PARTITIONS = {
     Partition.ABSENT: "is missing",
     Partition.UNREADABLE: "cannot be mounted",
@@ -20,7 +24,9 @@ def check_next_boot(name: str, found: NextBoot) -> list[Check]:
     checks = [check for part in parts for check in part(name, found)]
     if found.unread:
         message = f"provd could not read {listed(found.unread)} on {name}."
-        checks.append(unknown("next boot", message, advice="Check that it can boot, and restart it by hand."))
+        checks.append(
+            unknown("next boot", message, advice=f"Check that it can boot, and restart it by hand. {BY_HAND}")
+        )
     evidence = "it is a container" if found.is_container else f"kernel {found.kernel}"
     if not found.has_menu:
         evidence += ", by its pins and /boot: provd does not know its boot loader"
@@ -129,7 +135,10 @@ def _partitions(name: str, found: NextBoot) -> Iterator[Check]:
     faults = [
         f"{uuid} {_PARTITIONS[state]}" for uuid, state in found.partitions.items() if state in _PARTITIONS
     ]
-    advice = "Run `proxmox-boot-tool refresh`. A new disk needs its commands `format`, `init` and `clean`."
+    advice = (
+        "Run `proxmox-boot-tool refresh`. The boot partition of a new disk needs its commands `format`, "
+        "which erases that partition, `init` and `clean`."
+    )
     if Partition.SOUND in found.partitions.values():
         if faults:
             yield warning(
@@ -145,7 +154,7 @@ def _passphrases(name: str, found: NextBoot) -> Iterator[Check]:
         yield blocked(
             "passphrase",
             f"{name} would wait at boot for the passphrase of {listed(found.locked_at_boot)}.",
-            advice="Restart and unlock it yourself, or let a key file, clevis or a TPM unlock it.",
+            advice=f"Let a key file, clevis or a TPM unlock it, or restart and unlock it yourself. {BY_HAND}",
         )
     if found.locked_later:
         yield warning(
@@ -167,7 +176,7 @@ def _waiting_changes(name: str, found: NextBoot) -> Iterator[Check]:
             "network changes",
             f"A restart of {name} would rename its network cards: {listed(found.renamed_cards)}.",
             advice="Restart it yourself while you can reach its console. Do not apply or revert its pending "
-            "network changes before.",
+            f"network changes before. {BY_HAND}",
         )
     elif found.has_new_interfaces:
         yield blocked(
@@ -180,11 +189,13 @@ def _waiting_changes(name: str, found: NextBoot) -> Iterator[Check]:
             "management address",
             f"{name} could be unreachable after a restart: /etc/network/interfaces "
             f"{listed(found.network_changes)}.",
-            advice="Correct the file, or apply it with `ifreload -a` while you can reach the console.",
+            advice="Correct the file, or apply it with `ifreload -a` while you can reach the console. "
+            f"{BY_HAND}",
         )
     if found.absent_mounts:
         yield blocked(
             "mounts",
             f"{name} would stop in emergency mode: the device for {listed(found.absent_mounts)} is absent.",
-            advice="Remove the entry from /etc/fstab, or add the option `nofail`.",
+            advice="Connect the device. Or remove the entry from /etc/fstab, or add the option `nofail`: "
+            "whatever uses that directory then writes to the system disk.",
         )

@@ -84,7 +84,7 @@ def migration(answer: str, kind: str = "qemu") -> Migration:
         (
             machine(local_disks=[disk("lvm:vm-101-disk-0", referenced_in_snapshot={"before": 1})]),
             "lvm:vm-101-disk-0 has snapshots",
-            "lvm:vm-101-disk-0 has snapshots: delete them",
+            "lvm:vm-101-disk-0 has snapshots: delete them if you need no rollback",
         ),
         (machine(local_disks=[disk("lvm:base-100-disk-0/vm-101-disk-0")]), "", "linked clone"),
         (machine(local_disks=[disk("/dev/disk/by-id/usb-WD-0:0")]), "", "it uses the disk /dev/disk/by-id"),
@@ -108,7 +108,7 @@ def test_virtual_machines(answer: str, shutdown: str, obstacle: str) -> None:
         (["mp0: /mnt/media,mp=/media,shared=1"], {"pve1", "pve2", "pve3"}, ""),
         (["mp0: lvm:vm-206-disk-1,mp=/data"], {"pve1", "pve2", "pve3"}, "belongs to guest 206"),
         (["mp0: nas:206/vm-206-disk-1.raw,mp=/data"], {"pve1", "pve2", "pve3"}, ""),
-        (["mp0: /mnt/media,mp=/media"], {"pve1", "pve2", "pve3"}, "it uses /mnt/media of pve3: remove mp0"),
+        (["mp0: /mnt/media,mp=/media"], {"pve1", "pve2", "pve3"}, "it uses /mnt/media of pve3 as mp0"),
         (
             ["rootfs: lvm:vm-101-disk-0,size=8G", "", "[before]"],
             {"pve1", "pve2", "pve3"},
