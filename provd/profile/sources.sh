@@ -47,9 +47,41 @@ for file in *.sources; do
         END { exit !differs }' "$file" >"$file.provd-new" || rm -f "$file.provd-new"
 done
 
+# Proxmox VE 8 has a line for each entry, which is off as a comment. Upgraded systems keep outdated ones.
+suite="$(sed -n 's/^VERSION_CODENAME=//p' "$r/etc/os-release" 2>/dev/null)"
+if grep -qs '^Components:.*pve-enterprise' ./*.sources; then lacks_free='' lacks_enterprise=''; fi
+for file in *.list ../sources.list; do
+    grep -qs '//enterprise\.proxmox\.com/' "$file" || continue
+    ours="$counterparts" others="$(active | grep no-subscription; cat "$free.provd-new")" awk -v wanted="$1" \
+        -v free="$free.provd-new" -v lacks_free="$lacks_free" -v lacks_enterprise="$lacks_enterprise" -v suite="$suite" '
+        /^[# \t]*deb[ \t]/ && match($0, /\/\/enterprise\.proxmox\.com\//) {
+            split(substr($0, RSTART + RLENGTH), word)
+            place = "/" word[1]
+            is_on = $1 == "deb"
+            is_main = word[3] == "pve-enterprise"
+            fits = suite == "" || suite == word[2]
+            if (wanted != "no-subscription") {
+                if (!is_on && fits && (is_main ? lacks_enterprise : index(ENVIRON["ours"], place))) {
+                    sub(/^[# \t]*/, ""); differs = 1
+                }
+            } else {
+                if (is_on) { $0 = "# " $0; differs = 1 }
+                if (fits && (is_main ? lacks_free : is_on) && !index(ENVIRON["others"], place) && !added[place]++) {
+                    sub(/enterprise/, "no-subscription", word[3])
+                    print "Types: deb\nURIs: http://download.proxmox.com" place >>free
+                    print "Suites: " word[2] "\nComponents: " word[3] >>free
+                    if (match($0, /signed-by=[^] \t]+/)) print "Signed-By: " substr($0, RSTART + 10, RLENGTH - 10) >>free
+                    print "" >>free
+                }
+            }
+        }
+        { print }
+        END { exit !differs }' "$file" >"$file.provd-new" || rm -f "$file.provd-new"
+done
+
 # The free entries come first, so that an interrupted run loses none.
 if [ "$1" = no-subscription ] && [ -s "$free.provd-new" ]; then put "$free"; fi
-for file in *.sources; do
+for file in *.sources *.list ../sources.list; do
     [ ! -e "$file.provd-new" ] || [ "$file" = "$free" ] || put "$file"
 done
 rm -f "$free.provd-new"
@@ -57,4 +89,4 @@ if [ "$1" = no-subscription ]; then
     has_free
 else
     active | grep -q pve-enterprise && { [ ! -e "$free" ] || { note_change && rm "$free"; }; }
-fi || { echo "no repository of Proxmox VE 9 in /etc/apt/sources.list.d" >&2; exit 1; }
+fi || { echo "no repository of Proxmox VE in /etc/apt/sources.list.d" >&2; exit 1; }

@@ -83,6 +83,39 @@ async def test_repositories_without_and_with_a_subscription(host: FakeRoot) -> N
     }
 
 
+LINES = {
+    "pve-enterprise": "https://enterprise.proxmox.com/debian/pve bookworm pve-enterprise\n",
+    "ceph": "https://enterprise.proxmox.com/debian/ceph-squid bookworm enterprise\n",
+}
+
+
+@pytest.mark.skipif(shutil.which("apt-get") is None, reason="needs apt")
+@pytest.mark.parametrize("options", ["", "[arch=amd64 signed-by=/etc/apt/keyrings/pve.gpg] "])
+async def test_repositories_of_release_8(host: FakeRoot, options: str) -> None:
+    host.put("etc/os-release", "VERSION_CODENAME=bookworm\n")
+    for name, line in LINES.items():
+        (host.root / SOURCES / f"{name}.sources").unlink()
+        host.put(f"{SOURCES}/{name}.list", f"deb {options}{line}")
+    host.put(f"{SOURCES}/off.list", "# deb " + LINES["ceph"].replace("squid", "quincy"))
+    before = host.files("run/calls")
+    await apply(host, Profile(repositories=Repositories.NO_SUBSCRIPTION))
+    assert repositories(host) == {one.replace("trixie", "bookworm") for one in FREE}
+    free = host.read(f"{SOURCES}/provd-no-subscription.sources")
+    assert ("Signed-By: /etc/apt/keyrings/pve.gpg\n" in free) == bool(options)
+    await apply(host, Profile(repositories=Repositories.ENTERPRISE))
+    assert host.files("run/calls") == before
+
+
+@pytest.mark.skipif(shutil.which("apt-get") is None, reason="needs apt")
+async def test_repositories_from_before_an_upgrade_stay_off(host: FakeRoot) -> None:
+    host.put("etc/os-release", "VERSION_CODENAME=trixie\n")
+    for name, line in LINES.items():
+        host.put(f"{SOURCES}/{name}.list", f"#deb {line}")
+    for wanted, expected in ((Repositories.NO_SUBSCRIPTION, FREE), (Repositories.ENTERPRISE, ENTERPRISE)):
+        await apply(host, Profile(repositories=wanted))
+        assert repositories(host) == expected
+
+
 async def test_kernel_arguments_replace_those_of_the_last_profile(host: FakeRoot) -> None:
     """Others stay. provd restarts the host as long as the kernel runs without them."""
     await apply(host, Profile(kernel_arguments=("iommu=pt", "pcie_aspm=off")))
