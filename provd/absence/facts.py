@@ -76,6 +76,8 @@ class CephAnswer:
     """Those of the node."""
     problems: tuple[str, ...] = ()
     """Why Ceph is not healthy."""
+    other_errors: tuple[str, ...] = ()
+    """Those for which provd does not wait."""
 
 
 @frozen(kw_only=True)

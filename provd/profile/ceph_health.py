@@ -22,8 +22,9 @@ POLL_SECONDS = 5.0
 _IMPAIRED = re.compile(
     r"\w+_DOWN|MON_CLOCK_SKEW|PG_(AVAILABILITY|DEGRADED)|OBJECT_UNFOUND"
     r"|FS_(DEGRADED|WITH_FAILED_MDS)|MDS_INSUFFICIENT_STANDBY"
+    r"|PG_DAMAGED|OSD_SCRUB_ERRORS|MDS_DAMAGE|OSD_FULL|PG_RECOVERY_FULL|MON_DISK_CRIT"
 )
-"""The warnings that a missing node causes. Many clusters have others all the time, such as an old crash."""
+"""What a missing node causes or makes dangerous, also if it is muted. No recovery ends the other checks."""
 
 
 @frozen
@@ -35,6 +36,7 @@ class _Summary:
 class _Check:
     severity: str
     summary: _Summary
+    muted: bool = False
 
 
 @frozen
@@ -80,13 +82,27 @@ class Status:
     @property
     def problems(self) -> Sequence[str]:
         found = [
-            check.summary.message
-            for code, check in self.health.checks.items()
-            if check.severity == "HEALTH_ERR" or _IMPAIRED.fullmatch(code)
+            check.summary.message for code, check in self.health.checks.items() if _IMPAIRED.fullmatch(code)
         ]
         if self.unclean:
             found.append(f"{self.unclean} of {self.pgmap.num_pgs} placement groups are not active and clean")
         return found
+
+    @property
+    def other_errors(self) -> Sequence[str]:
+        return [
+            check.summary.message
+            for code, check in self.health.checks.items()
+            if check.severity == "HEALTH_ERR" and not check.muted and not _IMPAIRED.fullmatch(code)
+        ]
+
+    @property
+    def summary(self) -> str:
+        """Errors come before warnings."""
+        shown = sorted(
+            (one.severity, one.summary.message) for one in self.health.checks.values() if not one.muted
+        )
+        return one_line("; ".join([self.health.status, *(message for _, message in shown)]), 500)
 
 
 async def read_status(run: Run) -> Status:
@@ -101,7 +117,7 @@ async def read_status(run: Run) -> Status:
 
 
 async def until_healthy(run: Run, report: Callable[[str], Awaitable[None]]) -> str:
-    """Returns the health with the warnings that remain. Raises `ProfileFailed`."""
+    """Returns the health with the errors and warnings that remain. Raises `ProfileFailed`."""
     problem, least = "", None
     with trio.move_on_after(STALL_SECONDS) as patience:
         pauses = Pauses(POLL_SECONDS)
@@ -113,8 +129,7 @@ async def until_healthy(run: Run, report: Callable[[str], Awaitable[None]]) -> s
                 problem = str(exc)
             else:
                 if not status.problems:
-                    warnings = [check.summary.message for check in status.health.checks.values()]
-                    return one_line("; ".join([status.health.status, *warnings]), 500)
+                    return status.summary
                 problem = one_line("; ".join(status.problems), 500)
                 if least is None or status.backlog < least:
                     least, patience.deadline = status.backlog, trio.current_time() + STALL_SECONDS

@@ -6,15 +6,21 @@ import pytest
 import trio
 
 from provd.domain.errors import ProfileFailed
-from provd.profile.ceph_health import STALL_SECONDS, until_healthy
+from provd.profile.ceph_health import STALL_SECONDS, read_status, until_healthy
 from provd.system.ssh import Completed
 
 
-def status(state="active+clean", degraded=0, **checks):
-    health = {code: {"severity": level, "summary": {"message": code}} for code, level in checks.items()}
+def status(state="active+clean", degraded=0, muted=(), **checks):
+    health = {
+        code: {"severity": level, "summary": {"message": code}, "muted": code in muted}
+        for code, level in checks.items()
+    }
     groups = [{"state_name": "active+clean", "count": 8}, {"state_name": state, "count": 1}]
     document = {
-        "health": {"status": min(checks.values(), default="HEALTH_OK"), "checks": health},
+        "health": {
+            "status": min((checks[code] for code in checks.keys() - muted), default="HEALTH_OK"),
+            "checks": health,
+        },
         "pgmap": {"num_pgs": 9, "pgs_by_state": groups, "degraded_objects": degraded},
     }
     return Completed(0, json.dumps(document), "")
@@ -38,6 +44,9 @@ async def wait(answer):
         (status(MON_DOWN="HEALTH_WARN"), "MON_DOWN"),
         (status(OSD_HOST_DOWN="HEALTH_WARN"), "OSD_HOST_DOWN"),
         (status(PG_DAMAGED="HEALTH_ERR"), "PG_DAMAGED"),
+        (status(OSD_FULL="HEALTH_ERR"), "OSD_FULL"),
+        (status(muted=["MON_DOWN"], MON_DOWN="HEALTH_WARN"), "MON_DOWN"),
+        (status("active+degraded", muted=["PG_DEGRADED"], PG_DEGRADED="HEALTH_WARN"), "1 of 9"),
         (Completed(124, "", "ceph status did not answer in time"), "did not answer"),
         (Completed(0, "{}", ""), "cannot be read"),
         (Completed(0, "", ""), "cannot be read"),
@@ -51,6 +60,18 @@ async def test_only_a_complete_cluster_is_healthy(autojump_clock, answer, proble
 async def test_other_warnings_are_named_and_do_not_hold_it_up():
     answer = status("active+clean+scrubbing", RECENT_CRASH="HEALTH_WARN")
     assert await wait(lambda: answer) == "HEALTH_WARN; RECENT_CRASH"
+
+
+@pytest.mark.parametrize("code", ["AUTH_INSECURE_SERVICE_TICKETS", "MGR_MODULE_ERROR", "OF_A_LATER_RELEASE"])
+@pytest.mark.parametrize("is_muted", [False, True])
+async def test_errors_that_no_recovery_ends_are_only_named_unless_muted(autojump_clock, code, is_muted):
+    answer = status(muted=[code] * is_muted, **{code: "HEALTH_ERR"})
+
+    async def run(command):
+        return answer
+
+    assert await wait(lambda: answer) == ("HEALTH_OK" if is_muted else f"HEALTH_ERR; {code}")
+    assert (await read_status(run)).other_errors == ([] if is_muted else [code])
 
 
 async def test_a_long_recovery_may_go_on_while_it_makes_progress(autojump_clock):
