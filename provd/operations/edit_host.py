@@ -88,7 +88,8 @@ class HostEditor:
             known = ", ".join(sorted(self.server_types.current)) or "none"
             raise Invalid(f"there is no server type {new.server_type!r}. Known: {known}", "server_type")
         make_plan(self.config, server_type, new)
-        if self.access.joins(old) and not self.access.joins(new) and _namesake(old, members) is not None:
+        leaves = self.server_types.is_standalone(new) and not self.server_types.is_standalone(old)
+        if leaves and self.access.joins(old) and _namesake(old, members) is not None:
             raise Invalid(
                 f"{old.hostname} is in the cluster, and hosts of the type {new.server_type} are not. "
                 "Remove it from the cluster first",

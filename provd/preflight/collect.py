@@ -125,8 +125,7 @@ class Preflight:
         survey = lookup.survey
         still_member = False
         if self._server_types.is_standalone(host):
-            cluster = survey.cluster if isinstance(survey, Survey) else None
-            still_member = cluster is not None and cluster.node(host.hostname) is not None
+            still_member = lookup.node(host.hostname) is not None or self._access.joins(host)
             survey = None
         # Read the database last, so that none of its facts is older than the cluster's response.
         facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, drain, disks, future))

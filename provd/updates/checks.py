@@ -38,7 +38,7 @@ def _repositories(name: str, found: Updates) -> Check:
         subscription = "enterprise.proxmox.com" in errors
         cause = "The enterprise repository needs a subscription. " if subscription else ""
         advice = f"{cause}Correct or disable it. {REPOSITORIES}"
-        if all(map(_NO_NETWORK.search, found.repository_errors)):
+        if any(map(_NO_NETWORK.search, found.repository_errors)):
             advice = (
                 f"Check the name server and the gateway of {name}. If one is a guest, start or restore that "
                 f"first. If both work, correct the address of the repository. {REPOSITORIES}"

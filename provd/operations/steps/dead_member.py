@@ -21,7 +21,7 @@ from provd.operations.steps.context import Context
 from provd.operations.steps.last_node import require_others_off
 from provd.operations.steps.step import Step, Undo
 from provd.preflight.replacement.checks import has_quorum, is_dead
-from provd.preflight.replacement.collect import find_candidate
+from provd.preflight.replacement.collect import as_member, find_candidate
 from provd.store import hosts, leftovers, operations
 from provd.store.cluster import departures, members, replacements, safeguards, snapshots
 from provd.store.database import Db
@@ -70,6 +70,7 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
     replacements.set_former(db, context.operation.id, _as_it_is(context, db))
     departures.set_stage(db, context.operation.id, Stage.LEFT if replacement.revival else Stage.RELEASED)
     hosts.set_server_type(db, context.host_id, replacement.server_type)
+    hosts.set_options(db, context.host_id, as_member(hosts.get(db, context.host_id).options))
     if replacement.machine is not None:
         _change_machine(context, change, replacement.machine)
     if replacement.disks:

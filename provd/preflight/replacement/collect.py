@@ -13,7 +13,7 @@ from provd.domain.cluster.replacement import check_cards, propose_cards
 from provd.domain.cluster.snapshot import Snapshot
 from provd.domain.disks.names import Form, form_of
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, ProfileFailed, StoreError, StoreUnavailable
-from provd.domain.hosts import Host, HostId, Mac
+from provd.domain.hosts import Host, HostId, HostOptions, Mac, Membership
 from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import State
 from provd.domain.machines.hardware import Link
@@ -50,6 +50,8 @@ class ReplacementReader:
         read = self.old_system.store.read
         host = read(lambda db: hosts.get(db, host_id))
         _check_request(host, request)
+        if read(partial(member_machines.is_member, host=host)):
+            host = evolve(host, options=as_member(host.options))
         candidate = read(lambda db: find_candidate(db, host, request.mac))
         snapshot, old, unread = await _open(
             self.old_system, read(lambda db: _snapshots(db, host, request.snapshot))
@@ -57,7 +59,7 @@ class ReplacementReader:
         old_cards = [Link(name, Mac(mac)) for mac, name in network.cards(old).items()] if old else []
         new_host = self._new_host(host, request, old)
         cards = _cards(request, candidate, old, old_cards)
-        facts = await self.preflight.collect(host_id, request.cluster_password, drain=False)
+        facts = await self.preflight.collect(host_id, request.cluster_password, drain=False, future=host)
         newcomer = self._as_newcomer(facts, new_host, candidate, request)
         if snapshot is not None and old is not None:
             macs = {name: str(mac) for name, mac in cards.items()}
@@ -228,6 +230,11 @@ def _cards(
     used = network.used_cards(old)
     boot = Link(min(network.management_ports(old) & used or used, default=""), candidate.mac)
     return propose_cards(old_cards, used, seen or [boot], boot)
+
+
+def as_member(options: HostOptions) -> HostOptions:
+    """A replacement brings a node back into its cluster, so it drops the option `cluster: none`."""
+    return evolve(options, cluster=None) if options.cluster is Membership.NONE else options
 
 
 def _check_request(host: Host, request: ReplaceRequest) -> None:

@@ -33,6 +33,12 @@ def current(db: Db) -> list[MemberMachine]:
     return [one for one in everyone(db) if not one.former]
 
 
+def is_member(db: Db, host: Host) -> bool:
+    """Whether the cluster last listed a node with its name that is not known to be another machine."""
+    machines = (one.machine for one in current(db) if one.is_called(host.hostname))
+    return any(not one.links or one.has(host.mac) for one in machines)
+
+
 def of_host(db: Db, host: Host) -> Recognized | None:
     """The member whose machine `host` is, according to what provd knows about both."""
     addresses = [str(host.ip)] if host.ip is not None else []
