@@ -50,6 +50,7 @@ pxe:
 
 proxmox:
   # A node of the cluster that new hosts join. Remove this key and the next one to install standalone hosts.
+  # `provd cluster connect` asks for its root password once. You then need none of the cluster files below.
   existing_node: 192.168.1.10
   # SHA-256 of that node's API certificate. On the node:
   #   openssl x509 -in /etc/pve/local/pve-ssl.pem -noout -fingerprint -sha256

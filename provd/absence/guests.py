@@ -223,7 +223,7 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
             "ha",
             f"{name} runs {count}, and provd needs an SSH key to put it into HA maintenance.",
             evidence,
-            f"Set credentials.cluster_ssh_key_file, or run `ha-manager crm-command node-maintenance enable "
+            f"Run `provd cluster connect`, or run `ha-manager crm-command node-maintenance enable "
             f"{name}` on a node and check again after they have migrated.",
         )
     if not facts.targets:

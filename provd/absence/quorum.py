@@ -145,7 +145,7 @@ def _loss(found: Quorum, absence: Absence, facts: AbsenceFacts, rest: Cluster) -
         return "its entry is kept, so its vote stays expected", "Rebuild it without `keep_entry`."
     return (
         "provd needs its SSH key to lower the expected votes",
-        "Set credentials.cluster_ssh_key_file, or add a vote: another node or a QDevice. To remove "
+        "Run `provd cluster connect`, or add a vote: another node or a QDevice. To remove "
         f"{facts.name} manually, switch it off, then run {_lower_expected(rest)} and "
         f"`pvecm delnode {facts.name}` on {rest.nodes[0].name}.",
     )

@@ -99,7 +99,7 @@ def _problem(places: Places, plan: GuestPlan, one: Provided) -> Check | None:
             blocked(NAME, f"{fate} These guests use it: {_placed(users)}.", advice=advice), guests=users
         )
     if facts.configs is None and facts.member_survey is not None and facts.member_survey.guests:
-        advice = "Set credentials.cluster_ssh_key_file, or make sure that no guest uses it."
+        advice = "Run `provd cluster connect`, or make sure that no guest uses it."
         return unknown(NAME, f"{fate} provd needs its SSH key to list the guests that use it.", advice=advice)
     return None
 

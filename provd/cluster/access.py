@@ -1,7 +1,8 @@
 """Which cluster the hosts join, and provd's credentials for it.
 
 It is the existing cluster of the configuration, or else the one that provd creates or connects. The latter
-can appear at any time, so everything reads these values at each use.
+can appear at any time, so everything reads these values at each use. The configured cluster can be connected
+too, unless files have its token and key.
 """
 
 from contextlib import suppress
@@ -97,9 +98,26 @@ class ClusterAccess:
     @property
     def created(self) -> CreatedCluster | None:
         """The cluster that provd has created or connected, or is about to create."""
-        if self._config.proxmox.existing_node is not None:
-            return None
-        return self._store.read_cached(created_cluster.get)
+        row = self._store.read_cached(created_cluster.get)
+        if row is None or self._config.proxmox.existing_node is None:
+            return row
+        return row if not self.is_set_by_files and self.is_configured(row.fingerprint or "") else None
+
+    @property
+    def is_set_by_files(self) -> bool:
+        """Whether the configuration has the cluster, its token and its key."""
+        return self._config.proxmox.existing_node is not None and self.from_files.has_own_access
+
+    @property
+    def configured_fingerprint(self) -> str:
+        """Empty: the configuration names no cluster."""
+        return self._config.proxmox.join_fingerprint
+
+    def is_configured(self, fingerprint: str) -> bool:
+        """Whether provd knows this certificate as one of the cluster that the configuration names."""
+        if not (named := self.configured_fingerprint):
+            return False
+        return fingerprint == named or {fingerprint, named} <= self._store.read_cached(accounts.certificates)
 
     @property
     def exists(self) -> bool:
@@ -150,7 +168,8 @@ class ClusterAccess:
         sealed = self._seal.seal(token.text.reveal().encode(), _TOKEN)
         row = evolve(row, address=str(address), fingerprint=fingerprint, sealed_token=sealed)
         created_cluster.put(db, row)
-        accounts.follow_cluster(db, fingerprint)
+        accounts.follow_cluster(db, self.configured_fingerprint or fingerprint)
+        accounts.add_certificates(db, [fingerprint])
 
     def set_token(self, db: Db, token: ApiToken) -> None:
         """Use it from now on, also in place of one from a file."""

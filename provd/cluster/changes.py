@@ -49,7 +49,7 @@ from provd.system.ssh import Completed, Session, connect
 LOGIN_SECONDS = 10.0
 """Time limit for the SSH login on one member, before the next one is tried."""
 
-NO_KEY = "provd has no SSH key to the cluster: set credentials.cluster_ssh_key_file"
+NO_KEY = "provd has no SSH key to the cluster: run `provd cluster connect`"
 
 PIECE = 512 << 10
 """Bytes. The output of one command is limited."""

@@ -125,8 +125,8 @@ class ClusterConnection:
             raise ClusterFailed(f"the cluster {planned.name} has not been created yet")
         if not logins:
             raise ClusterFailed(
-                "provd has neither the root password nor an API token for the cluster: set "
-                "credentials.cluster_token_file"
+                "provd has neither the root password nor an API token for the cluster: run "
+                "`provd cluster connect`"
             )
         return await self._find(logins, {name.lower() for name in avoid if name})
 

@@ -114,7 +114,7 @@ class ClusterCreator:
             if row.exists and name != row.name:
                 raise Invalid(f"must be the name of the cluster, {row.name}", "name")
             require_no_operations(change.db)
-            forget_cluster(change)
+            forget_cluster(change, self.access.configured_fingerprint)
             if row.exists:
                 message = ". ".join([f"{by} removed the cluster {row.name} from provd", *left])
                 change.note(NewActivity(event=Event.CLUSTER_FORGOTTEN, message=message, level=Level.WARNING))
@@ -138,10 +138,13 @@ def require_no_operations(db: Db) -> None:
         raise Conflict(f"cancel the operations of these hosts first: {waiting}")
 
 
-def forget_cluster(change: Change) -> None:
-    """The machines of its members stay known, so that none is erased unchecked."""
+def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
+    """The machines of its members stay known, so that none is erased unchecked.
+
+    A cluster that the configuration names keeps its accounts and certificates.
+    """
     created_cluster.forget(change.db)
-    accounts.follow_cluster(change.db, "")
+    accounts.follow_cluster(change.db, configured_fingerprint)
     member_machines.retire(change.db)
     renewals.end(change.db, change.at)  # it would go on with the next cluster
     schedule.remove(change.db)

@@ -110,8 +110,8 @@ class RebuildStarter:
         must_enter_password = self.access.joins(host) and self.passwords.must_be_entered
         if request.cluster_password is None and must_enter_password:
             raise Invalid(
-                "joining the cluster needs its root password: send it as cluster_password, or set "
-                "credentials.cluster_password_file",
+                "joining the cluster needs its root password: send it as cluster_password, or run "
+                "`provd cluster connect` once",
                 "cluster_password",
             )
         report, facts = await self.check(host_id, request)

@@ -132,10 +132,7 @@ class ClusterRenewer:
         Raises `ClusterFailed`, `Conflict` and `Invalid`.
         """
         if self.passwords.must_be_entered:
-            raise Conflict(
-                "provd needs stored credentials for the cluster to rebuild its nodes: set "
-                "credentials.cluster_ssh_key_file or credentials.cluster_password_file"
-            )
+            raise Conflict("provd has no stored credentials for a cluster: run `provd cluster connect`")
         survey = await self.survey()
         checked = await self._check_each(self._in_order(survey, request, kind), request, kind, scheduled)
         if checked and not checked[0][0].blockers and (doubt := self._doubt(survey, checked[0][1].host)):

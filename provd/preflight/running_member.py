@@ -189,7 +189,7 @@ def _running_member(facts: Facts) -> Check:
     if facts.cluster is None or facts.member is None:
         return impossible("member", f"{name} is not in the cluster.")
     if not facts.credentials.ssh_key:
-        advice = "Connect the cluster again, or set credentials.cluster_ssh_key_file."
+        advice = "Run `provd cluster connect`."
         return impossible("member", "provd has no SSH key for the cluster.", advice=advice)
     if not facts.member.online:
         return impossible("member", f"{name} is offline.", advice="Start it, and check again.")

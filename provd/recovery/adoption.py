@@ -24,7 +24,7 @@ from provd.recovery.copy_file import Summary
 from provd.recovery.handover import Former
 from provd.settings import keys, sealing
 from provd.store import activity, hosts, images, settings
-from provd.store.cluster import created_cluster, members, node_readings, own_access
+from provd.store.cluster import accounts, created_cluster, members, node_readings, own_access
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, open_store
 from provd.store.recovery import recovery, takeover
@@ -110,7 +110,9 @@ class Adoption:
         seed = self.summary.ssh_key
         token = ApiToken.parse(Secret(manifest["token"])) if manifest["token"] else None
         own_access.set_sealed_token(db, None)
-        if self.present.config.proxmox.existing_node is not None:
+        named = access.configured_fingerprint
+        is_other = named and connected is None and self.contact is None and not accounts.belong_to(db, named)
+        if access.is_set_by_files or is_other:
             created_cluster.forget(db)
             if own.token is not None:
                 access.set_token(db, own.token)

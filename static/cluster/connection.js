@@ -13,7 +13,9 @@ const QUESTIONS = { second_factor: "connect-second", create_cluster: "connect-si
 let member = null;
 
 wireForm("find-form", async ({ address }) => {
-  member = await post(`${PATH}/fingerprint`, { address });
+  const { known = false, ...found } = await post(`${PATH}/fingerprint`, { address });
+  member = found;
+  byId("connect-compare").hidden = known;
   setText(byId("connect-member"), member.address);
   setText(byId("connect-fingerprint"), member.fingerprint);
   for (const id of Object.values(QUESTIONS)) byId(id).hidden = true;

@@ -142,7 +142,7 @@ def test_the_introduction(lab: Homelab, page: Page) -> None:
     with never_loaded_again(page):
         lab.boot(STRANGER)
         expect(check(page, "Machines")).to_contain_text("1 ")
-        expect(page.locator("#first-steps").get_by_role("link", name="Import the nodes")).to_be_visible()
+        expect(page.locator("#first-steps").get_by_role("link", name="Connect your cluster")).to_be_visible()
         page.get_by_role("button", name="Register a host").click()
         expect(page.get_by_role("dialog", name="Register a host")).to_be_visible()
         page.keyboard.press("Escape")

@@ -199,7 +199,7 @@ CHANGES: dict[str, Callable[[ClusterAdmin], Awaitable[object]]] = {
 @pytest.mark.parametrize("change", list(CHANGES))
 async def test_without_an_ssh_key(lab: Lab, change: str) -> None:
     """The error names the setting, for every command that needs SSH."""
-    with pytest.raises(ClusterFailed, match=r"set credentials\.cluster_ssh_key_file"):
+    with pytest.raises(ClusterFailed, match="provd cluster connect"):
         await CHANGES[change](lab.admin_with(None))
 
 

@@ -211,7 +211,7 @@ async def test_reads_with_the_token(tmp_path: Path) -> None:
 async def test_without_credentials(tmp_path: Path) -> None:
     """The error names the settings."""
     async with open_lab(tmp_path, size=1) as lab:
-        with pytest.raises(ClusterFailed, match="cluster_token_file"):
+        with pytest.raises(ClusterFailed, match="provd cluster connect"):
             await lab.connection.member()
 
 

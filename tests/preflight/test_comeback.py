@@ -57,7 +57,7 @@ def corosync(*links, address=None, declared=False):
     [
         ("image", read(image_problem="It is truncated."), BLOCKED, "same ISO"),
         ("download", read(), OK, "pve3"),
-        ("download", read(NO_KEY), WARNING, "cluster_ssh_key_file"),
+        ("download", read(NO_KEY), WARNING, "provd cluster connect"),
         ("download", read(download_error="refused"), BLOCKED, "refused"),
         ("download", read(download_error=None, unread="timeout"), UNKNOWN, "timeout"),
         ("nic", managed_by("enp2s0"), OK, "enp2s0"),

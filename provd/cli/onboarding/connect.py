@@ -12,7 +12,7 @@ from provd.cli.output import confirm, output_option, print_json, print_table, ye
 
 
 @click.command()
-@click.argument("address")
+@click.argument("address", default="")
 @login_options
 @click.option("--create-cluster", metavar="NAME", help="Make a single node a cluster of one with this name.")
 @output_option
@@ -28,8 +28,8 @@ def connect(
 ) -> None:
     """Connect your cluster, and import its nodes.
 
-    ADDRESS is any node. provd logs in as root@pam once, creates its own API token and SSH key, and does not
-    keep the password.
+    ADDRESS is any node. The default is proxmox.existing_node. provd logs in as root@pam once, creates its own
+    API token and SSH key, and does not keep the password.
     """
     login = ask_login(client, address, fingerprint, password, second_factor)
     try:

@@ -27,19 +27,13 @@ def ask_login(
     client: Client, address: str, fingerprint: str | None, password: str | None, second_factor: str | None
 ) -> Json:
     """The fields of a request. It asks for those that are missing."""
-    asks = sys.stdin.isatty()
     if fingerprint is None:
         found = client.post(f"{PATH}/fingerprint", {"address": address})
         address, fingerprint = found["address"], found["fingerprint"]
-        shown = (
-            f"The certificate of {address} has the fingerprint\n  {fingerprint}\n"
-            "Compare it with the output of `pvenode cert info` on that node."
-        )
-        if not asks:
-            raise WrongUse(f"{shown} Then pass it with --fingerprint")
-        click.confirm(f"{shown} Is it the same?", abort=True, err=True)
+        if not found.get("known"):
+            _confirm_fingerprint(address, found["fingerprint"])
     if password is None:
-        if not asks:
+        if not sys.stdin.isatty():
             raise WrongUse("Pass the password of root@pam with --password-file")
         password = click.prompt("Password of root@pam", hide_input=True, err=True)
     return {
@@ -48,6 +42,16 @@ def ask_login(
         "password": password,
         "second_factor": second_factor,
     }
+
+
+def _confirm_fingerprint(address: str, fingerprint: str) -> None:
+    shown = (
+        f"The certificate of {address} has the fingerprint\n  {fingerprint}\n"
+        "Compare it with the output of `pvenode cert info` on that node."
+    )
+    if not sys.stdin.isatty():
+        raise WrongUse(f"{shown} Then pass it with --fingerprint")
+    click.confirm(f"{shown} Is it the same?", abort=True, err=True)
 
 
 def with_login(login: Json, send: Callable[[], Json]) -> Json:

@@ -14,10 +14,7 @@ from provd.system.ssh import AuthRefused
 EXPIRES_SOON = timedelta(days=28)
 """When to warn before a certificate ends. Proxmox VE renews its own two weeks before, ACME's a month."""
 
-CONNECT = (
-    "Remove proxmox.existing_node and join_fingerprint, restart provd, and run `provd cluster connect`, "
-    "which creates token and key."
-)
+CONNECT = "Run `provd cluster connect`. It asks for the root password once, and creates token and key."
 
 
 @frozen(kw_only=True)
@@ -58,8 +55,8 @@ def judge_cluster(
         yield blocked(
             "cluster",
             f"{survey.asked} is not in a cluster.",
-            advice="Run `pvecm create NAME` there. Or remove proxmox.existing_node and join_fingerprint to "
-            "install hosts without a cluster.",
+            advice="Run `pvecm create NAME` there, after which it has to keep its name and address. Or "
+            "remove proxmox.existing_node and join_fingerprint to install hosts without a cluster.",
         )
         return
     yield from judge_quorum(cluster)
@@ -87,14 +84,14 @@ def judge_access(access: Access) -> Iterator[Check]:
             "access",
             "There is neither an API token nor the root password: provd cannot monitor the cluster, and asks "
             "for the password at each rebuild.",
-            advice=f"{CONNECT} Or set credentials.cluster_token_file: see `provd manual cluster`.",
+            advice=CONNECT,
         )
     if not access.public_key:
         yield warning(
             "SSH key",
             "There is no SSH key: provd cannot put nodes into HA maintenance, stop the old system of a "
             "rebuilt node from rejoining, or clean up after it.",
-            advice=f"{CONNECT} Or set credentials.cluster_ssh_key_file.",
+            advice=CONNECT,
         )
 
 

@@ -56,8 +56,7 @@ REPAIRS = (
 """The steps that can resolve a leftover on a running member, in order."""
 
 NEEDS_KEY = (
-    "provd can only log in to nodes of the cluster, with its own SSH key: set "
-    "credentials.cluster_ssh_key_file, or rebuild the host"
+    "provd can only log in to nodes of the cluster, with its own SSH key. `provd cluster connect` creates it"
 )
 
 

@@ -9,7 +9,7 @@ from datetime import datetime
 from typing import Annotated
 
 import trio
-from attrs import field, frozen
+from attrs import evolve, field, frozen
 
 from provd.cluster.access import ClusterAccess
 from provd.cluster.api.member import ClusterStatus, Member
@@ -25,7 +25,7 @@ from provd.config import fields
 from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import parse_cluster_name
-from provd.domain.errors import ClusterFailed, Conflict, SshFailed, StoreError
+from provd.domain.errors import ClusterFailed, Conflict, Invalid, SshFailed, StoreError
 from provd.domain.hosts import IPAddress
 from provd.domain.text.secrets import Secret
 from provd.operations.create_cluster import forget_cluster, require_no_operations
@@ -45,10 +45,11 @@ REVOKE_SECONDS = 45.0
 
 @frozen(kw_only=True)
 class ConnectRequest:
-    address: str
-    """The IP address or name of any node."""
-    fingerprint: Annotated[str, fields.fingerprint]
-    """SHA-256 of its certificate. No other machine gets the password."""
+    address: str = ""
+    """The IP address or name of any node. Default: `proxmox.existing_node`."""
+    fingerprint: Annotated[str, fields.fingerprint] = ""
+    """SHA-256 of its certificate. No other machine gets the password. Default: one that provd knows from the
+    configured cluster, such as `proxmox.join_fingerprint`."""
     password: Secret
     """Of root@pam. provd does not keep it."""
     second_factor: Secret | None = None
@@ -91,19 +92,50 @@ class ClusterConnector:
     async def find(self, address: str) -> tuple[IPAddress, str]:
         """The IP address of a member, and its fingerprint. Raises `Invalid` and `Conflict`."""
         self._require_no_cluster()
-        ip = await resolve(address, self.config.proxmox.api_port)
-        return ip, await read_fingerprint(ip, self.config.proxmox.api_port)
+        ip = await self._resolve(address)
+        found = await read_fingerprint(ip, self.config.proxmox.api_port)
+        if ip == self.config.proxmox.existing_node and not self.access.is_configured(found):
+            raise self._other_cluster(ip, found)
+        return ip, found
+
+    async def _resolve(self, address: str) -> IPAddress:
+        if address:
+            return await resolve(address, self.config.proxmox.api_port)
+        if self.config.proxmox.existing_node is None:
+            raise _missing("address", "name any node, as in `provd cluster connect 192.168.1.11`")
+        return self.config.proxmox.existing_node
+
+    async def _known_fingerprint(self, address: str) -> str:
+        if self.access.configured_fingerprint:
+            _, found = await self.find(address)
+            if self.access.is_configured(found):
+                return found
+        raise _missing("fingerprint", "`pvenode cert info` shows it on that node")
+
+    def _other_cluster(self, address: IPAddress, fingerprint: str) -> Conflict:
+        return Conflict(
+            f"{address} has the certificate {fingerprint}, and provd cannot confirm that it belongs to the "
+            f"cluster that {self.config.source} names. Compare it with the output of `pvenode cert info` on "
+            "that node. To use it, set proxmox.existing_node and proxmox.join_fingerprint to these values, "
+            "and restart provd"
+        )
 
     @asynccontextmanager
     async def log_in(self, request: ConnectRequest) -> AsyncIterator[RootLogin]:
         """It changes nothing. Raises `Invalid`, `Conflict` and `ClusterFailed`."""
         port = self.config.proxmox.api_port
+        if not request.fingerprint:
+            request = evolve(request, fingerprint=await self._known_fingerprint(request.address))
         async with self._lock, open_client(fingerprint=request.fingerprint) as client:
             self._require_no_cluster()
             self.fleet.store.read(require_no_operations)
-            address = await resolve(request.address, port)
+            address = await self._resolve(request.address)
             root = Member.at(str(address), port, client)
             await log_in(root, request.password, request.second_factor)
+            if self.access.configured_fingerprint:
+                listed = (request.fingerprint, *(await root.fingerprints()).values())
+                if not any(map(self.access.is_configured, listed)):
+                    raise self._other_cluster(address, request.fingerprint)
             yield RootLogin(request, address, root, await root.status())
 
     async def connect(self, login: RootLogin, by: str) -> None:
@@ -163,7 +195,7 @@ class ClusterConnector:
         """
         async with self._lock:
             row, known = self.access.created, self.access.credentials
-            if self.config.proxmox.existing_node is not None:
+            if row is None and self.config.proxmox.existing_node is not None:
                 raise Conflict(f"{self.config.source} names this cluster: remove proxmox.existing_node there")
             if row is None or known.token is None or known.key is None:
                 raise Conflict("provd is not connected to a cluster")
@@ -185,7 +217,7 @@ class ClusterConnector:
             left += [f"Destroy the {one.machine}, which a test has left" for one in tests]
 
             def write(change: Change) -> None:
-                forget_cluster(change)
+                forget_cluster(change, self.access.configured_fingerprint)
                 for one in tests:
                     selftests.set_fate(change.db, one.operation_id, is_gone=True, note=DISCONNECTED)
                 result = ". ".join(left) or "provd's API token and SSH key were removed and verified"
@@ -215,16 +247,22 @@ class ClusterConnector:
         return failures or ["provd knows no node"]
 
     def _require_no_cluster(self) -> None:
-        if (node := self.config.proxmox.existing_node) is not None:
+        if self.access.is_set_by_files:
             raise Conflict(
-                f"{self.config.source} names the cluster at {node}. To connect one here, remove "
-                "proxmox.existing_node and join_fingerprint there, and restart provd"
+                f"provd already has access to the cluster at {self.config.proxmox.existing_node}, with the "
+                "token and key of credentials.cluster_token_file and credentials.cluster_ssh_key_file. "
+                "`provd cluster check` tests them"
             )
         if (row := self.access.created) is not None and row.exists and not self.access.is_lost:
             raise Conflict(f"provd is connected to the cluster {row.name}. Disconnect it first")
 
     async def _note(self, event: Event, message: str, level: Level = Level.INFO) -> None:
         await self.fleet.note(NewActivity(event=event, message=message, level=level))
+
+
+def _missing(name: str, advice: str) -> Invalid:
+    reason = f"is missing; {advice}"
+    return Invalid(f"{name}: {reason}", name, [((name,), reason)])
 
 
 async def _cluster_of(
@@ -237,6 +275,7 @@ async def _cluster_of(
     if not status.quorate:
         raise Conflict(
             f"the node {root.node_name} has no quorum, so {status.name} is read-only. Start the other "
-            "nodes, or enter the address of another one"
+            "nodes, or enter the address of another one. If all others are dead, switch them off and run "
+            "`pvecm expected 1` on this one: HA may then start their guests here"
         )
     return status.name, None

@@ -18,7 +18,7 @@ from provd.cluster.status.member_machines import MemberMachines
 from provd.cluster.status.survey import read_disks, read_online_nodes
 from provd.config.server_types import ServerTypes
 from provd.domain.cluster.cluster import Cluster, Node
-from provd.domain.errors import ClusterFailed, Conflict, OutsideFailed, Refused
+from provd.domain.errors import ClusterFailed, Conflict, Invalid, OutsideFailed, Refused
 from provd.domain.hosts import Host, HostOptions, Mac, parse_hostname
 from provd.domain.installation.layout import Layout
 from provd.domain.installation.profile import Repositories
@@ -73,7 +73,7 @@ class MemberImporter:
     _lock: trio.Lock = field(init=False, factory=trio.Lock)
 
     async def follow(self, cluster: Cluster) -> None:
-        """After each check of the cluster. Members of a cluster in the configuration wait for `run`."""
+        """After each check of the cluster. Those of a cluster that is not connected wait for `run`."""
         unread = await self.machines.learn(cluster)
         if self.access.created is not None:
             await self._import(
@@ -123,6 +123,8 @@ class MemberImporter:
                     await propose_defaults(self.settings, one.layout, one.repositories, by)
                 except Refused as exc:
                     skipped[name] = str(exc)
+                    if isinstance(exc, Invalid) and exc.field == "server_type":
+                        skipped[name] += ". Run `provd cluster import --type KEY`"
             await self._remember_hosted(cluster)
         self.skipped.clear()
         self.skipped.update(skipped)

@@ -29,7 +29,8 @@ def reached(facts: Facts) -> Check:
                 "quorum, guests, HA, replication, Ceph and links were not checked",
                 "Run `provd cluster check`. provd needs the root password or an API token."
                 if facts.credentials.password or facts.credentials.token
-                else "Enter the root password of the cluster in the dialog, or use `--password-file`.",
+                else "Run `provd cluster connect`. For a single rebuild, you can instead enter the root "
+                "password of the cluster in the dialog, or use `--password-file`.",
             )
         case survey:
             pass
@@ -38,7 +39,9 @@ def reached(facts: Facts) -> Check:
             "cluster",
             f"{survey.asked} is not in a cluster.",
             f"Proxmox VE {survey.release}",
-            "Run `pvecm create NAME` there, or remove proxmox.existing_node.",
+            "Run `provd cluster connect --create-cluster NAME`, or `pvecm create NAME` there. The node "
+            "then has to keep its name and address. To install hosts without a cluster, remove "
+            "proxmox.existing_node and join_fingerprint.",
         )
     online = sum(node.online for node in survey.cluster.nodes)
     evidence = f"checked via {survey.asked}; {online} of {len(survey.cluster.nodes)} nodes online"
@@ -64,7 +67,7 @@ def credentials(facts: Facts) -> Check | None:
             "credentials",
             f"provd needs the root password of the cluster or its own SSH key to {action} {facts.name}.",
             evidence,
-            "Enter the password, or set credentials.cluster_password_file.",
+            "Enter the password, or run `provd cluster connect` once.",
         )
     if not has.password:
         return ok("credentials", "provd uses its SSH key.", evidence)
@@ -75,8 +78,7 @@ def credentials(facts: Facts) -> Check | None:
         "Without an SSH key, provd cannot put the node into HA maintenance, restart it, or clean up under "
         "/etc/pve. Restart it into its network boot manually.",
         evidence,
-        "Create a key, add its public key to /etc/pve/priv/authorized_keys, and set "
-        "credentials.cluster_ssh_key_file.",
+        "Run `provd cluster connect`, which creates the key.",
     )
 
 

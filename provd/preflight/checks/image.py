@@ -71,6 +71,6 @@ def download(facts: Facts) -> Check | None:
         return warning(
             "download",
             f"The installer is available, but provd cannot test whether {facts.name} reaches it.",
-            advice="Set credentials.cluster_ssh_key_file.",
+            advice="Run `provd cluster connect`.",
         )
     return ok("download", f"{who} reaches provd and has downloaded a piece of each installer file.")

@@ -18,7 +18,7 @@ def system(facts: Facts) -> Check | None:
         return warning("system", message, advice=advice)
     if not facts.credentials.ssh_key:
         message = f"Without an SSH key, provd cannot look for key files of encrypted disks on {facts.name}."
-        return warning("system", message, advice="Set credentials.cluster_ssh_key_file.")
+        return warning("system", message, advice="Run `provd cluster connect`.")
     if facts.risks is None:
         return None
     if problem := _unread(facts, facts.risks):

@@ -19,7 +19,7 @@ def qdevice(facts: Facts) -> Check | None:
     votes = f"{cluster.qdevice_votes} of {cluster.expected_votes} votes"
     if not facts.credentials.ssh_key:
         message = f"provd needs its SSH key to connect {facts.name} to the QDevice."
-        return blocked("qdevice", message, votes, f"Set credentials.cluster_ssh_key_file, or {SET_UP_AGAIN}.")
+        return blocked("qdevice", message, votes, f"Run `provd cluster connect`, or {SET_UP_AGAIN}.")
     if facts.member is None and facts.restoration.plan is None and len(cluster.nodes) % 2 == 0:
         message = f"With {facts.name}, the cluster has an odd number of nodes and needs no QDevice."
         return blocked("qdevice", message, votes, "Run `pvecm qdevice remove` on a node first.")

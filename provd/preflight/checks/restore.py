@@ -61,7 +61,7 @@ def settings(facts: Facts) -> Check | None:
         room = size(restoration.archive_room)
         advice += f" The archive has {room}: raise `proxmox.archive_limit`, or make room on provd's disk."
     if not facts.credentials.ssh_key:
-        advice += " provd restores more with credentials.cluster_ssh_key_file."
+        advice += " provd restores more after `provd cluster connect`."
     elif restoration.plan is not None and restoration.restore is not Restore.EVERYTHING:
         advice += " The choice `everything` restores added packages, users and files."
     if needed := [str(item) for item in (*found.lost, *found.archived) if item.breaks]:

@@ -42,7 +42,7 @@ def backups(facts: Facts) -> Check | None:
     if count is None:  # The check `system` says why.
         return None
     if isinstance(count, str):
-        advice = "Check again in a minute, or set credentials.cluster_ssh_key_file."
+        advice = "Check again in a minute, or run `provd cluster connect`."
         return unknown("backups", f"provd could not list the backups on {facts.name}.", count, advice)
     if not count:
         return ok("backups", "No backup of a guest is on the system disk.")

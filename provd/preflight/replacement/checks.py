@@ -76,7 +76,7 @@ def access(facts: ReplacementFacts) -> Check | None:
         )
     if not facts.newcomer.credentials.ssh_key:
         message = "provd needs its own SSH key to give the cluster a new corosync key."
-        return impossible("member", message, advice="Set credentials.cluster_ssh_key_file.")
+        return impossible("member", message, advice="Run `provd cluster connect`.")
     return None
 
 

@@ -20,8 +20,8 @@ from provd.web.http.endpoints import Created, endpoint
 
 @frozen(kw_only=True)
 class AddressRequest:
-    address: str
-    """The IP address or name of any node."""
+    address: str = ""
+    """The IP address or name of any node. Default: `proxmox.existing_node`."""
 
 
 @frozen(kw_only=True)
@@ -30,11 +30,16 @@ class MembersRequest:
     """For the new hosts. Default: `default`, or the only one."""
 
 
-class FingerprintView(TypedDict):
+class _Known(TypedDict, total=False):
+    known: bool
+    """Present only if the certificate belongs to the cluster that the configuration names."""
+
+
+class FingerprintView(_Known):
     address: str
     """Its IP address."""
     fingerprint: str
-    """SHA-256 of the certificate. Nothing has verified it yet."""
+    """SHA-256 of the certificate. Nothing has verified it yet, unless it is `known`."""
 
 
 class ImportedView(TypedDict):
@@ -69,7 +74,8 @@ def blueprint(parts: Parts) -> Blueprint:
     async def read_member_fingerprint(body: AddressRequest) -> FingerprintView:
         """Read the fingerprint of a node's certificate, so that you can compare it before you connect."""
         address, fingerprint = await parts.cluster_connector.find(body.address)
-        return {"address": str(address), "fingerprint": fingerprint}
+        found: FingerprintView = {"address": str(address), "fingerprint": fingerprint}
+        return {**found, "known": True} if parts.cluster_access.is_configured(fingerprint) else found
 
     @routes.post("/connection")
     @endpoint
@@ -137,7 +143,7 @@ def connection_context(parts: Parts) -> Mapping[str, object]:
         "missing_members": [one for one in members if one["host_id"] is None],
         "server_types": list(parts.server_types.current.values()),
         "default_server_type": default_server_type(parts.server_types),
-        "access_is_lost": parts.cluster_access.is_lost,
+        "lacks_access": not parts.cluster_access.credentials.has_own_access,
         "file_node": parts.config.proxmox.existing_node,
         "config_file": parts.config.source,
     }

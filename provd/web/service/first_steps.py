@@ -43,7 +43,9 @@ STEPS: Mapping[FirstStep, tuple[str, str]] = {
 OPTIONAL = (FirstStep.CLUSTER, FirstStep.SELFTEST)
 
 IMPORT = ("Import the nodes of your cluster", "provd cluster import")
-"""In place of the connection, if the configuration names a cluster."""
+"""In place of the connection, if provd has access to a cluster."""
+CONNECT = ("Connect your cluster", "provd cluster connect")
+"""If the configuration names it."""
 
 CHECKS: Mapping[FirstStep, str] = {
     FirstStep.NETWORK: "Network",
@@ -110,7 +112,7 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
     }
     texts = dict(STEPS)
     if access.exists and not has_hosts:
-        texts[FirstStep.CLUSTER] = IMPORT
+        texts[FirstStep.CLUSTER] = IMPORT if access.credentials.has_own_access else CONNECT
     if inspected := _inspected(parts):
         name = inspected[0].hostname
         texts[FirstStep.MACHINE] = (f"Install {name}", f"provd host install {name}")
@@ -192,6 +194,7 @@ def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
         "next": next(iter(waiting), None),
         "checks": _repeating(view),
         "has_cluster": access.exists,
+        "has_access": access.credentials.has_own_access,
         "joins": access.exists or access.created is not None,
         "network": {} if parts.config.network_confirmed else parts.settings.proposed_network(),
         "download": max(downloads, key=lambda job: job.id, default=None),

@@ -195,7 +195,7 @@ def cluster(parts: Parts) -> Check:
     if last is not None and last.worst is not None:
         return evolve(last.worst, name="Cluster")
     if parts.cluster_access.credentials.token is None and parts.passwords.configured is None:
-        return ok("Cluster", f"provd checks {node} before each rebuild. Add a credential to monitor it.")
+        return ok("Cluster", f"provd checks {node} before each rebuild. Connect the cluster to monitor it.")
     seen = last.survey.cluster if last is not None and last.survey is not None else None
     if seen is None:
         return unknown("Cluster", f"{node} has not been checked yet.", advice="Check it on the page Cluster.")
@@ -238,8 +238,8 @@ def credentials(parts: Parts) -> Check:
     if not known:
         return ok(
             "Credentials",
-            "None for the cluster: provd asks for its root password at each rebuild. To store one, see "
-            "credentials in provisioning.yaml.",
+            "None for the cluster: provd asks for its root password at each rebuild. Updates and "
+            "replacements need `provd cluster connect`.",
         )
     return ok("Credentials", f"For the cluster: {', '.join(known)}.")
 

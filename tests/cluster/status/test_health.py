@@ -101,7 +101,7 @@ def test_an_offline_member() -> None:
 @pytest.mark.parametrize(
     ("access", "check", "words"),
     [
-        (evolve(EQUIPPED, token=""), "access", "cluster_token_file"),
+        (evolve(EQUIPPED, token=""), "access", "provd cluster connect"),
         (evolve(EQUIPPED, public_key=""), "SSH key", "provd cluster connect"),
     ],
 )

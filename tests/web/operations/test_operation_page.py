@@ -501,7 +501,7 @@ async def test_a_leftover_is_shown_until_it_is_dismissed(parts):
     for path in ("/ops/1", "/hosts/1"):
         text = Page(await html(parts, path)).text
         assert EVIL in text
-        assert "credentials.cluster_ssh_key_file" in text
+        assert "provd cluster connect" in text
     await parts.fleet.change(lambda change: dismiss(change, host.id, "profile", "a test"))
     assert "leftovers" not in Page(await html(parts, "/hosts/1")).all("id")
 
