@@ -11,6 +11,7 @@ import trio
 from attrs import define, field
 
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.contents import size_of
 from deploy.lab.cluster.state import Guest
 from deploy.lab.cluster.virtual_machines import directory_of
 from deploy.lab.machine.faults import Faults
@@ -114,7 +115,7 @@ def _hardware(guest: Guest, ip: str) -> Hardware:
     disks = (
         Disk(
             name=_slot(key),
-            size=int(options(key)["size"]),
+            size=size_of(guest.config[key]),
             serial=options(key)["serial"],
             model="QEMU HARDDISK",
         )

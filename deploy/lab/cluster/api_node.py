@@ -4,6 +4,7 @@ import re
 from pathlib import Path
 from typing import Any
 
+from deploy.lab.cluster import volumes
 from deploy.lab.cluster.request import Request
 from deploy.lab.cluster.versions import installed
 
@@ -75,12 +76,16 @@ def time(request: Request) -> Any:
     }
 
 
-def backups(request: Request) -> Any:
-    """Those in the storage `local`. An auditor gets an empty list."""
+def content(request: Request) -> Any:
+    """An auditor gets an empty list. The storage `local` also has the files that a test has put there."""
     if not request.caller.may("VM.Backup"):
         return []
-    found = _files(request, "var/lib/vz/dump/vzdump-*.zst")
-    return [{"volid": f"local:backup/{file.name}", "content": "backup"} for file in found]
+    node, name = request.arguments["node"], request.arguments["storage"]
+    files = _files(request, "var/lib/vz/dump/vzdump-*.zst") if name == "local" else []
+    rows = [{"volid": f"local:backup/{file.name}", "content": "backup"} for file in files]
+    for storage in (one for one in request.state.storages if one.storage == name):
+        rows += volumes.content(request.state, node, storage)
+    return [row for row in rows if request.parameters.get("content", row["content"]) == row["content"]]
 
 
 def default_mac(nodeid: int) -> str:

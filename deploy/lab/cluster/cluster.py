@@ -10,9 +10,10 @@ import secrets
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from copy import deepcopy
 from pathlib import Path
 
-from deploy.lab.cluster import guest_files, ha, history, served_certificate
+from deploy.lab.cluster import contents, guest_files, ha, history, served_certificate, volume_files
 from deploy.lab.cluster.history import Moment
 from deploy.lab.cluster.locked_file import exclusive, read_document, replace_file, write_document
 from deploy.lab.cluster.machine import Machine, install_pve_tools
@@ -27,6 +28,7 @@ class Cluster:
     def __init__(self, directory: Path) -> None:
         self.directory = directory
         self.pve = directory / "pve"
+        self.volumes = directory / "volumes"
 
     @classmethod
     def create(
@@ -80,9 +82,14 @@ class Cluster:
 
     def read(self) -> ClusterState:
         """A copy of the current state."""
-        state = ClusterState.load(read_document(self.document))
-        guest_files.follow(state, self.pve / "nodes")
+        state = self._written()
         ha.settle(state, time.time())
+        return state
+
+    def _written(self) -> ClusterState:
+        state = ClusterState.load(read_document(self.document))
+        volume_files.follow(self.volumes, state)
+        guest_files.follow(state, self.pve / "nodes")
         return state
 
     def history(self) -> list[Moment]:
@@ -100,9 +107,12 @@ class Cluster:
         Locks out other processes, so the block must not await.
         """
         with exclusive(self.document):
-            written = ClusterState.load(read_document(self.document))
-            state = self.read()
+            written = self._written()
+            state = deepcopy(written)
+            ha.settle(state, time.time())
             yield state
+            contents.realize(state)
+            volume_files.update(self.volumes, state)
             self._write_files(state)
             _move_guests(self.pve / "nodes", written, state)
             now = time.time()
@@ -239,7 +249,7 @@ def _show_quorum(machine: Machine, *, quorate: bool) -> None:
 
 
 def _move_guests(nodes: Path, before: ClusterState, after: ClusterState) -> None:
-    """Create and delete configuration files, so that each is in the directory of its guest's node.
+    """Write and delete configuration files, so that each is in the directory of its guest's node.
 
     If that directory was deleted, the guest is lost, as in reality.
     """
@@ -252,6 +262,9 @@ def _move_guests(nodes: Path, before: ClusterState, after: ClusterState) -> None
             # A migration renames the file, so a reader never finds the guest on no node.
             if guest.vmid in left and left[guest.vmid].exists():
                 left[guest.vmid].rename(nodes / file)
-            replace_file(nodes / file, guest_files.text_of(guest).encode())
+            guest_files.save(nodes, guest)
+    for file in is_now.keys() & was.keys():
+        if guest_files.text_of(is_now[file]) != guest_files.text_of(was[file]) and (nodes / file).exists():
+            guest_files.save(nodes, is_now[file])
     for path in left.values():
         path.unlink(missing_ok=True)

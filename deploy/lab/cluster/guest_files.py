@@ -1,8 +1,13 @@
 """The configuration files of guests."""
 
+import re
 from pathlib import Path
+from urllib.parse import unquote
 
-from deploy.lab.cluster import ha
+from attrs import evolve
+
+from deploy.lab.cluster import contents, ha
+from deploy.lab.cluster.locked_file import replace_file
 from deploy.lab.cluster.state import ClusterState, Guest
 
 
@@ -17,20 +22,45 @@ def text_of(guest: Guest) -> str:
     own = {"hostname": guest.name or f"CT{guest.vmid}"} if guest.type == "lxc" else {"smbios1": uuid}
     values = {"memory": "2048", **own, **guest.config}
     notes = f"#{values.pop('description').replace(':', '%3A')}\n" if "description" in values else ""
+    notes += "".join(f"{line}\n" for line in guest.comments)
     settings = "".join(f"{key}: {value}\n" for key, value in values.items())
     return notes + settings + "".join(f"\n[{name}]\n{settings}" for name in guest.snapshots)
 
 
+def save(nodes: Path, guest: Guest) -> None:
+    (nodes / path_of(guest)).parent.mkdir(parents=True, exist_ok=True)
+    replace_file(nodes / path_of(guest), text_of(guest).encode())
+
+
 def follow(state: ClusterState, nodes: Path) -> None:
-    """Somebody may have moved the file of a guest to the node with its replica."""
-    local = {one.storage for one in state.storages if not one.shared}
+    """Somebody may have edited the file of a guest, or moved it to another node."""
     for guest in state.guests:
-        for node in guest.replicas.keys() - {guest.node}:
-            if (file := nodes / path_of(guest, node)).exists() and not (nodes / path_of(guest)).exists():
-                keys = {line.partition(":")[0] for line in file.read_text().splitlines()}
-                guest.config = {key: value for key, value in guest.config.items() if key in keys}
-                guest.lost = [one for one in volumes_of(guest) if one.partition(":")[0] in local]
+        for node in (guest.node, *state.nodes):
+            try:
+                text = (nodes / path_of(guest, node)).read_text()
+            except FileNotFoundError:
+                continue
+            if text != text_of(guest):
+                _parse(guest, text)
+                contents.describe(state)
+            if node != guest.node:
                 ha.move_guest(state, guest.vmid, node)
+            break
+
+
+def _parse(guest: Guest, text: str) -> None:
+    """Lines that `text_of` adds by itself stay out of `config`."""
+    lines = text.partition("\n[")[0].splitlines()
+    usual = text_of(evolve(guest, config={}, comments=[])).splitlines()
+    guest.comments = [line for line in lines if line.startswith("#")]
+    has_description = "description" in guest.config and guest.comments
+    config = {"description": unquote(guest.comments.pop(0)[1:])} if has_description else {}
+    for line in lines:
+        if (found := re.fullmatch(r"([\w.-]+): *(.*)", line)) and (
+            found[1] in guest.config or line not in usual
+        ):
+            config[found[1]] = found[2]
+    guest.config, guest.snapshots = config, re.findall(r"(?m)^\[(.+)\]$", text)
 
 
 def volumes_of(guest: Guest) -> list[str]:

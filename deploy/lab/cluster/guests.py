@@ -4,33 +4,28 @@ import json
 import math
 import re
 import sys
+import time
 from contextlib import suppress
 from typing import Any
 
-from deploy.lab.cluster import ha, migration, node_offer, virtual_machines, volumes
+from deploy.lab.cluster import backups, ha, migration, node_offer, virtual_machines, volumes
 from deploy.lab.cluster.api_resources import rule_row
+from deploy.lab.cluster.guest_command import Refused, find_guest, find_storage, noun, require_unlocked, split
 from deploy.lab.cluster.machine import Machine
-from deploy.lab.cluster.pvecm import DIED
 from deploy.lab.cluster.replication import job_row
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest
 
 
-class Refused(Exception):
-    """The program prints this and fails."""
-
-
 def qm(machine: Machine, words: list[str]) -> int:
     if cluster_of(machine).read().faults.qm_warns:
         print("user config - ignore invalid privilege 'VM.Monitor'", file=sys.stderr, flush=True)
-    if words[0] in virtual_machines.VERBS:
-        return virtual_machines.qm(machine, words)
     return _run(machine, "qemu", words)
 
 
 def pct(machine: Machine, words: list[str]) -> int:
     if words[0] == "restore":
-        return volumes.restore(machine, "lxc", int(words[1]), words[2])
+        return backups.pct_restore(machine, words[1:])
     return _run(machine, "lxc", words)
 
 
@@ -39,21 +34,18 @@ def pvesh(machine: Machine, words: list[str]) -> int:
     verb, path, *rest = words
     options = dict(zip(rest[::2], rest[1::2], strict=True))
     state = cluster_of(machine).read()
-    try:
-        if verb == "get":
-            print(json.dumps(_get(machine, state, path, options.get("--volume", "")), separators=(",", ":")))
-        elif path.endswith("/startall"):
-            print(*start_all(machine, options["--vms"].split(","), force="--force" in options), sep="\n")
-        elif path.endswith("/stopall"):
-            stop_all(machine, options)
-        elif path.startswith("/cluster/ha/"):
-            _change_rule(machine, verb, path.rpartition("/")[2], options)
-        else:
-            guest, action = _guest_at(state, path)
-            target = [options["--target"]] if action == "migrate" else []
-            _change(machine, guest.node, guest.type, [action, str(guest.vmid), *target])
-    except Refused as refusal:
-        return _die(str(refusal))
+    if verb == "get":
+        print(json.dumps(_get(machine, state, path, options), separators=(",", ":")))
+    elif path.endswith("/startall"):
+        print(*start_all(machine, options["--vms"].split(","), force="--force" in options), sep="\n")
+    elif path.endswith("/stopall"):
+        stop_all(machine, options)
+    elif path.startswith("/cluster/ha/"):
+        _change_rule(machine, verb, path.rpartition("/")[2], options)
+    else:
+        guest, action = _guest_at(state, path)
+        target = [options["--target"]] if action == "migrate" else []
+        _change(machine, guest.node, guest.type, [action, str(guest.vmid), *target])
     return 0
 
 
@@ -81,7 +73,7 @@ def perl(machine: Machine, words: list[str]) -> int:
         pass  # This moves the files of guests that HA has moved since the last change.
     for path in paths:
         try:
-            print(path, json.dumps(_get(machine, state, path)))
+            print(path, json.dumps(_get(machine, state, path, {})))
         except Refused as refusal:
             print(path, refusal)
     return 0
@@ -94,7 +86,7 @@ def free(machine: Machine, words: list[str]) -> int:
     return 0
 
 
-def _get(machine: Machine, state: ClusterState, path: str, volume: str = "") -> Any:
+def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, str]) -> Any:
     match path:
         case "/cluster/resources":
             return migration.storage_rows(state) + [
@@ -112,17 +104,10 @@ def _get(machine: Machine, state: ClusterState, path: str, volume: str = "") -> 
         case "/cluster/ha/groups":
             raise Refused("cannot index groups: ha groups have been migrated to rules")
     if listed := re.fullmatch(r"/nodes/([^/]+)/storage/([^/]+)/content", path):
-        for storage in state.storages:
-            if storage.storage == listed[2] and listed[1] in (storage.nodes or listed.groups()):
-                server = storage.options.get("server")
-                if any(not one.online and server in one.links.values() for one in state.nodes.values()):
-                    raise Refused(f"storage '{storage.storage}' is not online")
-                return volumes.content(state, listed[1], storage)
-        raise Refused(f"storage '{listed[2]}' is not available on node '{listed[1]}'")
+        rows = volumes.content(state, listed[1], find_storage(state, listed[1], listed[2]))
+        return [row for row in rows if options.get("--content", row["content"]) == row["content"]]
     if path.endswith("/vzdump/extractconfig"):
-        if (config := volumes.backup_config(state, volume)) is None:
-            raise Refused(f"volume '{volume}' does not exist")
-        return config
+        return backups.extract_config(state, path.split("/")[2], options["--volume"])
     guest, action = _guest_at(state, path)
     if action == "current":
         return {"status": guest.status, "vmid": guest.vmid}
@@ -136,7 +121,7 @@ def _guest_at(state: ClusterState, path: str) -> tuple[Guest, str]:
     node, kind, vmid, action = found.groups()
     if node not in state.nodes or not state.nodes[node].online:
         raise Refused("ssh: connect to host: No route to host\nproxy handler failed")
-    return _find(state, node, kind, vmid), action
+    return find_guest(state, node, kind, vmid), action
 
 
 def _change_rule(machine: Machine, verb: str, name: str, options: dict[str, str]) -> None:
@@ -177,10 +162,9 @@ def _run(machine: Machine, kind: str, words: list[str]) -> int:
     if words == ["list"]:
         _list(machine, kind)
         return 0
-    try:
-        _change(machine, machine.read().hostname, kind, words)
-    except Refused as refusal:
-        return _die(str(refusal))
+    if words[0] in virtual_machines.VERBS:
+        return virtual_machines.run(machine, kind, words)
+    _change(machine, machine.read().hostname, kind, words)
     return 0
 
 
@@ -188,11 +172,18 @@ def _change(machine: Machine, node: str, kind: str, words: list[str]) -> None:
     """Raises `Refused`."""
     verb, vmid, *rest = words
     with cluster_of(machine).edit() as state:
-        guest = _find(state, node, kind, vmid)
+        guest = find_guest(state, node, kind, vmid)
+        is_managed = any(
+            one.sid.endswith(f":{vmid}") and one.state == "started" for one in state.ha_resources
+        )
         match verb:
             case "status":
                 print(f"status: {guest.status}")
             case "start":
+                if guest.config.get("lock") != "suspended":
+                    require_unlocked(guest)
+                if guest.status == "running" and not is_managed:
+                    raise Refused(f"{noun(guest)} {vmid} already running")
                 if guest.starts_on and node not in guest.starts_on:
                     raise Refused("start failed: a device does not exist")
                 if problem := next(node_offer.start_problems(state, guest, node), ""):
@@ -200,16 +191,13 @@ def _change(machine: Machine, node: str, kind: str, words: list[str]) -> None:
                 guest.status = "running"
                 state.starts.append(guest.vmid)
             case "shutdown":
-                is_managed = any(
-                    one.sid.endswith(f":{vmid}") and one.state == "started" for one in state.ha_resources
-                )
                 assert "--forceStop" not in rest, "provd never stops a guest hard"
                 assert not is_managed or rest, "HA stops a guest hard after a while"
                 if not guest.shuts_down:
                     raise Refused("VM quit/powerdown failed - got timeout")
                 guest.status = "stopped"
             case "migrate":
-                _migrate(state, guest, rest[0], dict(zip(rest[1::2], rest[2::2], strict=True)))
+                _migrate(state, guest, rest[0], split(rest)[1])
             case _:
                 raise AssertionError(f"not simulated: {words}")
 
@@ -219,27 +207,16 @@ def _migrate(state: ClusterState, guest: Guest, target: str, options: dict[str, 
         raise Refused("400 Parameter verification failed.\ntarget: target is local node.")
     if target not in state.nodes:
         raise Refused(f"no such cluster node '{target}'")
+    require_unlocked(guest)
     online = guest.status != "stopped"
     if online and guest.type == "lxc":
         raise Refused("can't migrate running container without --online or --restart")
-    if online and options.get("--online") != "1":
+    if online and options.get("online") != "1":
         raise Refused("can't migrate running VM without --online")
-    force = options.get("--force") == "1"
+    force = options.get("force") == "1"
     if problem := migration.refusal(state, guest, target, online=online, force=force):
         raise Refused(
             f"2026-03-01 12:00:00 ERROR: migration aborted (duration 00:00:00): {problem}\nmigration aborted"
         )
-    ha.move_guest(state, guest.vmid, target)
+    ha.move_guest(state, guest.vmid, target, migrated_at=time.time())
     print(f"2026-03-01 12:00:00 migration finished successfully (duration 00:00:00) of {guest.vmid}")
-
-
-def _find(state: ClusterState, node: str, kind: str, vmid: str) -> Guest:
-    for guest in state.guests:
-        if (guest.node, guest.type, str(guest.vmid)) == (node, kind, vmid):
-            return guest
-    raise Refused(f"Configuration file 'nodes/{node}/…/{vmid}.conf' does not exist")
-
-
-def _die(words: str) -> int:
-    sys.stderr.write(f"{words}\n")
-    return DIED

@@ -7,7 +7,7 @@ from PVE::API2::HA::Status and PVE::CLI::ha_manager of PVE 8 and 9.
 import time
 from typing import Any
 
-from deploy.lab.cluster import history, migration
+from deploy.lab.cluster import contents, history, migration, transfers
 from deploy.lab.cluster.state import ClusterNode, ClusterState, HaResource
 
 
@@ -37,10 +37,10 @@ def settle(state: ClusterState, now: float) -> None:
                 target = _best_target(state, resource) if moves else None
                 if target is not None and _can_move(state, resource, target):
                     resource.maintenance_node = resource.maintenance_node or node
-                    _move(state, resource, target)
+                    _move(state, resource, target, moment)
             elif resource.maintenance_node == node and _is_online(state, node):
                 resource.maintenance_node = None
-                _move(state, resource, node)
+                _move(state, resource, node, moment)
 
 
 def _best_target(state: ClusterState, leaving: HaResource) -> str | None:
@@ -67,12 +67,19 @@ def _is_online(state: ClusterState, name: str) -> bool:
     return name in state.nodes and state.nodes[name].online
 
 
-def _move(state: ClusterState, resource: HaResource, target: str) -> None:
-    move_guest(state, int(resource.sid.partition(":")[2]), target)
+def _move(state: ClusterState, resource: HaResource, target: str, now: float) -> None:
+    move_guest(state, int(resource.sid.partition(":")[2]), target, migrated_at=now)
 
 
-def move_guest(state: ClusterState, vmid: int, target: str) -> None:
-    """With its HA service, if it has one. A replication job to the target turns around."""
+def move_guest(state: ClusterState, vmid: int, target: str, *, migrated_at: float | None = None) -> None:
+    """With its HA service, if it has one. A replication job to the target turns around.
+
+    Only a migration takes the local volumes along. A recovery moves just the configuration.
+    """
+    contents.realize(state)
+    for guest in state.guests:
+        if guest.vmid == vmid and guest.node != target and migrated_at is not None:
+            transfers.migrate(state, guest, target, migrated_at)
     for job in state.replication:
         if job.guest == vmid:
             job.complete = job.complete or job.target == target
@@ -83,6 +90,7 @@ def move_guest(state: ClusterState, vmid: int, target: str) -> None:
     for resource in state.ha_resources:
         if resource.sid.endswith(f":{vmid}"):
             resource.node = target
+    contents.describe(state)
 
 
 # --- what is shown ------------------------------------------------------------------------------------

@@ -5,9 +5,11 @@ import sys
 import time
 
 from deploy.lab.cluster import ha, node_offer
+from deploy.lab.cluster.guest_command import split
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.pvecm import DIED, PMXCFS_DOWN
 from deploy.lab.cluster.services import cluster_of
+from deploy.lab.cluster.state import HaResource
 from deploy.lab.cluster.status import Partition
 
 USAGE = "USAGE: ha-manager <COMMAND> [ARGS] [OPTIONS]\n"
@@ -33,6 +35,10 @@ def ha_manager(machine: Machine, words: list[str]) -> int:
             return _set_disarmed(machine, disarmed=words[1] == "disarm-ha")
         case ["set", sid, "--state", wanted]:
             return _set_state(machine, sid, wanted)
+        case ["add", sid, *rest]:
+            return _add(machine, sid) or _set_state(machine, sid, split(rest)[1].get("state", "started"))
+        case ["remove", sid]:
+            return _remove(machine, sid)
         case []:
             return _die(f"ERROR: no command specified\n{USAGE.rstrip()}")
     return _die(f"ERROR: unknown command 'ha-manager {' '.join(words)}'\n{USAGE.rstrip()}")
@@ -43,6 +49,25 @@ def _set_disarmed(machine: Machine, *, disarmed: bool) -> int:
         if not state.quorate:
             return _die("cfs-lock 'domain-ha' error: no quorum!")
         state.ha_disarmed = disarmed
+    return 0
+
+
+def _add(machine: Machine, sid: str) -> int:
+    with cluster_of(machine).edit() as state:
+        guest = next((one for one in state.guests if sid.endswith(f":{one.vmid}")), None)
+        if guest is None:
+            return _die(f"resource '{sid}' does not exist in cluster")
+        if any(one.sid == sid for one in state.ha_resources):
+            return _die(f"create resource failed: resource ID '{sid}' already defined")
+        state.ha_resources.append(HaResource(sid=sid, node=guest.node, state="stopped"))
+    return 0
+
+
+def _remove(machine: Machine, sid: str) -> int:
+    with cluster_of(machine).edit() as state:
+        if all(one.sid != sid for one in state.ha_resources):
+            return _die(f"cannot delete service '{sid}', not HA managed!")
+        state.ha_resources = [one for one in state.ha_resources if one.sid != sid]
     return 0
 
 

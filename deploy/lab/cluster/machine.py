@@ -27,7 +27,7 @@ SHARED = ("ceph.conf", "corosync.conf", "nodes", "priv", "pve-root-ca.pem")
 PROGRAMS = (
     *("pvecm", "systemctl", "corosync-quorumtool", "corosync-cfgtool"),
     *("ceph", "ceph-volume", "pveceph"),
-    *("free", "perl", "zfs-snapshots"),
+    *("free", "perl", "vzdump", "zfs-snapshots"),
     *("getent", "ha-manager", "ifreload", "ip", "pct", "pvesh", "pvesm", "pvesr", "pveum", "qm", "qmrestore"),
 )
 CALL_PROGRAM = Path(__file__).with_name("call_program.py")

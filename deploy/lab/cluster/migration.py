@@ -7,13 +7,11 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from deploy.lab.cluster import node_offer
+from deploy.lab.cluster import contents, node_offer, transfers
 from deploy.lab.cluster.state import ClusterState, Guest, Storage
 from deploy.lab.cluster.versions import installed
 
-DISK = re.compile(r"(?:scsi|virtio|sata|ide|efidisk|tpmstate|unused|rootfs|mp)\d*")
 DEVICE = re.compile(r"(?:usb|hostpci|serial|parallel)\d+")
-UNITS = {"M": 1 << 20, "G": 1 << 30, "T": 1 << 40}
 
 
 def preconditions(state: ClusterState, guest: Guest) -> dict[str, Any]:
@@ -30,11 +28,11 @@ def preconditions(state: ClusterState, guest: Guest) -> dict[str, Any]:
                 "cdrom": int("media=cdrom" in options),
                 "is_cloudinit": int(volume.endswith("cloudinit")),
                 "is_vmstate": 0,
-                "size": _size(options),
+                "size": contents.size_of(options),
                 **({"referenced_in_snapshot": dict.fromkeys(guest.snapshots, 1)} if guest.snapshots else {}),
             }
             for volume, options in _volumes(guest)
-            if not _storage(state, volume).shared
+            if not contents.storage_of(state, volume).shared
         ],
         "local_resources": [key for key in guest.config if DEVICE.fullmatch(key)],
         "mapped-resources": sorted(mapped),
@@ -72,6 +70,8 @@ def refusal(state: ClusterState, guest: Guest, target: str, *, online: bool, for
         return f"Cannot live-migrate replicated VM to node '{target}' - not a replication target"
     if target in jobs and jobs[target].error:
         return jobs[target].error
+    if problem := transfers.migration_problem(state, guest, target):
+        return problem
     if guest.type == "lxc":
         return next(_container_problems(state, guest, target), "")
     return next(_machine_problems(state, guest, target, online=online, force=force), "")
@@ -92,7 +92,7 @@ def _machine_problems(
     if missing := lacks.get("unavailable_storages"):
         yield f"storage '{missing[0]}' is not available on node '{target}'"
     for volume, options in _volumes(guest):
-        storage = _storage(state, volume)
+        storage = contents.storage_of(state, volume)
         if not storage.shared and (
             ("media=cdrom" in options and not volume.endswith("cloudinit"))
             or _is_foreign(guest, volume)
@@ -119,7 +119,7 @@ def _container_problems(state: ClusterState, guest: Guest, target: str) -> Itera
         if re.fullmatch(r"mp\d+", key) and value.startswith("/") and "shared=1" not in value:
             yield f"cannot migrate local bind mount point '{key}'"
     for volume, _ in _volumes(guest):
-        storage = _storage(state, volume)
+        storage = contents.storage_of(state, volume)
         if storage.nodes and target not in storage.nodes:
             yield f"storage '{storage.storage}' is not available on node '{target}'"
         snapshots = guest.snapshots and storage.type not in ("zfspool", "btrfs")
@@ -132,13 +132,13 @@ def _too_small(state: ClusterState, guest: Guest, target: str) -> Iterator[str]:
     if any((job.guest, job.target) == (guest.vmid, target) for job in state.replication):
         return
     for volume, options in _volumes(guest):
-        storage = _storage(state, volume)
-        if not storage.shared and _size(options) > storage.free.get(target, storage.size):
+        storage = contents.storage_of(state, volume)
+        if not storage.shared and contents.size_of(options) > storage.free.get(target, storage.size):
             yield f"storage migration for '{volume}' to storage '{storage.storage}' failed - out of space"
 
 
 def _lacking(state: ClusterState, guest: Guest, node: str) -> dict[str, list[str]]:
-    storages = [_storage(state, volume) for volume, _ in _volumes(guest)]
+    storages = [contents.storage_of(state, volume) for volume, _ in _volumes(guest)]
     found = {
         "unavailable_storages": sorted(
             {one.storage for one in storages if one.nodes and node not in one.nodes}
@@ -159,18 +159,8 @@ def _mapped(guest: Guest) -> dict[str, str]:
 def _volumes(guest: Guest) -> Iterator[tuple[str, str]]:
     for key, value in guest.config.items():
         volume, _, options = value.partition(",")
-        if DISK.fullmatch(key) and ":" in volume:
+        if contents.DISK.fullmatch(key) and ":" in volume:
             yield volume, options
-
-
-def _storage(state: ClusterState, volume: str) -> Storage:
-    name = volume.partition(":")[0]
-    return next(one for one in state.storages if one.storage == name)
-
-
-def _size(options: str) -> int:
-    found = re.search(r"size=(\d+)([MGT])", options)
-    return int(found[1]) * UNITS[found[2]] if found else 0
 
 
 def _keeps_snapshots(storage: Storage, volume: str) -> bool:

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator
 from pathlib import Path
 
+from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import ClusterState, Guest
 
 
@@ -20,9 +21,8 @@ def path_of(storage: str) -> str:
 
 def start_problems(state: ClusterState, guest: Guest, node: str) -> Iterator[str]:
     """A live migration also starts the guest on its target."""
-    replicas = guest.replicas.get(node, {})
-    for volume in (value.partition(",")[0] for value in guest.config.values()):
-        if volume in guest.lost and volume not in replicas:
+    for volume in contents.named(guest).values():
+        if volume in guest.lost:
             yield f"volume '{volume}' does not exist"
     storage, _, script = guest.config.get("hookscript", "").partition(":")
     if script and not _file(state, node, f"{path_of(storage)}/{script}"):

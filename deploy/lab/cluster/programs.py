@@ -4,7 +4,8 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from deploy.lab.cluster import ceph, guests, pvecm, virtual_machines, volumes
+from deploy.lab.cluster import backups, ceph, guests, pvecm, volumes
+from deploy.lab.cluster.guest_command import Refused
 from deploy.lab.cluster.ha_manager import ha_manager
 from deploy.lab.cluster.locked_file import replace_file
 from deploy.lab.cluster.machine import Machine
@@ -18,7 +19,11 @@ from deploy.lab.cluster.systemctl import systemctl
 
 def main(root: Path, program: str, *words: str) -> int:
     """Returns the exit status of `program` on the machine in the directory `root`."""
-    return PROGRAMS[program](Machine(root), list(words))
+    try:
+        return PROGRAMS[program](Machine(root), list(words))
+    except Refused as refusal:
+        print(refusal, file=sys.stderr)
+        return pvecm.DIED
 
 
 def quorumtool(machine: Machine, words: list[str]) -> int:
@@ -73,11 +78,12 @@ PROGRAMS: dict[str, Callable[[Machine, list[str]], int]] = {
     "pveceph": ceph.pveceph,
     "pvecm": pvecm.run,
     "pvesh": guests.pvesh,
-    "pvesm": virtual_machines.pvesm,
+    "pvesm": volumes.pvesm,
     "pvesr": pvesr,
     "pveum": pveum,
     "qm": guests.qm,
-    "qmrestore": volumes.qmrestore,
+    "qmrestore": backups.qmrestore,
     "systemctl": systemctl,
+    "vzdump": backups.vzdump,
     "zfs-snapshots": volumes.zfs_snapshots,
 }

@@ -1,11 +1,12 @@
 """`pvesr` (pve-manager 9.2). A job completes at once, and only when it is asked to run."""
 
-import sys
-from pathlib import Path
+import time
 
-from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster import contents, transfers
+from deploy.lab.cluster.guest_command import Refused, changing, split
 from deploy.lab.cluster.machine import Machine
-from deploy.lab.cluster.state import ClusterState, ReplicationJob
+from deploy.lab.cluster.services import cluster_of
+from deploy.lab.cluster.state import ClusterState, Guest, ReplicationJob
 
 
 def job_row(job: ReplicationJob) -> dict[str, object]:
@@ -16,20 +17,57 @@ def job_row(job: ReplicationJob) -> dict[str, object]:
 
 def pvesr(machine: Machine, words: list[str]) -> int:
     """Returns the exit status."""
-    with Cluster(Path(machine.read().cluster_dir)).edit() as state:
-        job = next((one for one in state.replication if one.id == words[-1]), None)
-        problem = ""
-        if job is None:
-            problem = f"no such job '{words[-1]}'"
-        elif words[:-1] == ["run", "--id"]:
+    (verb, *arguments), options = split(words)
+    if verb == "status":
+        print("JobID Enabled Target")
+        for one in cluster_of(machine).read().replication:
+            if one.source == machine.read().hostname:
+                print(one.id, "No" if one.disable else "Yes", f"local/{one.target}")
+        return 0
+    name, problem = options.get("id") or arguments[0], ""
+    with changing(machine) as state:
+        job = next((one for one in state.replication if one.id == name), None)
+        guest = next((one for one in state.guests if name.startswith(f"{one.vmid}-")), None)
+        if verb == "create-local-job":
+            _create(state, guest, name, arguments[1]).disable = options.get("disable") == "1"
+        elif job is None:
+            problem = f"no such job '{name}'"
+        elif verb == "run":
             problem = _why_not_run(state, job, machine.read().hostname)
+            if guest and not problem:
+                problem = transfers.replicate(state, guest, job, time.time())
             job.complete = job.complete or not problem
+        elif verb == "delete":
+            _delete(state, job, options)
         else:
-            assert words[:-1] in (["enable"], ["disable"]), f"not simulated: {words}"
-            job.disable = words[0] == "disable"
+            assert verb in ("enable", "disable"), f"not simulated: {words}"
+            job.disable = verb == "disable"
     if problem:
-        sys.stderr.write(f"{problem}\n")
-    return 255 if problem else 0
+        raise Refused(problem)
+    return 0
+
+
+def _create(state: ClusterState, guest: Guest | None, name: str, target: str) -> ReplicationJob:
+    if guest is None:
+        raise Refused(f"Guest '{name.partition('-')[0]}' does not exist.")
+    if not transfers.replicated(state, guest):
+        raise Refused("No replicatable volumes found")
+    job = ReplicationJob(id=name, guest=guest.vmid, source=guest.node, target=target, complete=False)
+    state.replication.append(job)
+    return job
+
+
+def _delete(state: ClusterState, job: ReplicationJob, options: dict[str, str]) -> None:
+    """Also a disabled job takes its replicas along, unless an option prevents that."""
+    state.replication.remove(job)
+    if options.get("force") == "1":
+        return
+    for volume in contents.owned_by(state, job.source, job.guest):
+        volume.snapshots.pop(job.id, None)
+        volume.is_declared = False
+    for volume in contents.owned_by(state, job.target, job.guest):
+        if job.id in volume.snapshots and options.get("keep") != "1":
+            contents.free(state, job.target, volume.volid)
 
 
 def _why_not_run(state: ClusterState, job: ReplicationJob, here: str) -> str:

@@ -130,10 +130,21 @@ class Guest:
     mac: str = "BC:24:11:00:00:01"
     config: dict[str, str] = Factory(dict)  # disks and devices: {"scsi0": "local-lvm:vm-100-disk-0,size=8G"}
     snapshots: list[str] = Factory(list)
+    comments: list[str] = Factory(list)  # lines of its file, beside the description
     shuts_down: bool = True  # when it is asked to
     starts_on: list[str] = Factory(list)  # nodes that have its devices; empty: every node
     lost: list[str] = Factory(list)  # volumes in its configuration that do not exist
     replicas: dict[str, dict[str, float]] = Factory(dict)  # by node: Unix times by volume ID
+
+
+@define(kw_only=True)
+class Volume:
+    volid: str
+    node: str  # empty: it is on a shared storage
+    data: str
+    size: int  # bytes
+    snapshots: dict[str, float] = Factory(dict)  # Unix times by replication job
+    is_declared: bool = True  # no program has made it, so it has the snapshots of its guest's replicas
 
 
 @define(kw_only=True)
@@ -177,7 +188,8 @@ class Storage:
     size: int = 1 << 40  # bytes
     free: dict[str, int] = Factory(dict)  # bytes by node, if it is not empty there
     backups: dict[str, float] = Factory(dict)  # Unix times by volume ID
-    # By volume ID: `config` of the guest at that time, `size`, and the `state` of its verification.
+    # By volume ID: `name`, `config` and `data` of the guest at that time, `size`, the `state` of its
+    # verification, whether it is `damaged`, and the only `node` that has it.
     backup_details: dict[str, dict[str, Any]] = Factory(dict)
     options: dict[str, str] = Factory(dict)  # more keys of storage.cfg: {"server": "192.0.2.50"}
 
@@ -214,7 +226,7 @@ class ClusterState:
     tokens: dict[str, Token] = Factory(dict)  # "user@realm!id"
     users: dict[str, dict[str, list[str]]] = Factory(dict)  # "user@realm": privileges by ACL path
     guests: list[Guest] = Factory(list)
-    orphans: list[str] = Factory(list)  # volumes of guests that were destroyed
+    volumes: dict[str, Volume] = Factory(dict)  # see `contents`
     starts: list[int] = Factory(list)  # the guests in the order in which they were started
     ha_resources: list[HaResource] = Factory(list)
     ha_maintenance: list[str] = Factory(list)
@@ -288,6 +300,7 @@ class ClusterState:
             "replication": ReplicationJob,
             "storages": Storage,
             "tasks": Task,
+            "volumes": Volume,
         }
 
         def each(key: str, items: Any) -> Any:

@@ -1,21 +1,28 @@
-"""`qm create`, `set`, `stop` and `destroy`, and `pvesm list` (qemu-server 9.2, pve-storage 9.1)."""
+"""The verbs of `qm` and `pct` that configure or destroy a guest (qemu-server 9.2, pve-container 6.1)."""
 
 import re
 import shutil
-import sys
+from itertools import count
 from pathlib import Path
+from uuid import uuid4
 
-from deploy.lab.cluster import guest_files
+from deploy.lab.cluster import contents, guest_files
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.cluster.locked_file import replace_file
+from deploy.lab.cluster.guest_command import (
+    Refused,
+    changing,
+    find_guest,
+    find_storage,
+    noun,
+    require_quorum,
+    require_unlocked,
+    split,
+)
 from deploy.lab.cluster.machine import Machine
-from deploy.lab.cluster.pvecm import DIED
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest
 
-VERBS = ("create", "set", "stop", "destroy")
-
-_DISK = re.compile(r"(sata|scsi|virtio|ide|efidisk)\d+")
+VERBS = ("config", "create", "destroy", "rescan", "set", "stop", "unlock")
 
 
 def directory_of(cluster: Cluster, vmid: int) -> Path:
@@ -23,82 +30,131 @@ def directory_of(cluster: Cluster, vmid: int) -> Path:
     return cluster.directory / "vms" / str(vmid)
 
 
-def qm(machine: Machine, words: list[str]) -> int:
-    verb, vmid, *rest = words
-    options = {name.removeprefix("--"): value for name, value in zip(rest[::2], rest[1::2], strict=True)}
+def run(machine: Machine, kind: str, words: list[str]) -> int:
+    (verb, *arguments), options = split(words)
+    vmid = options["vmid"] if verb == "rescan" else arguments[0]
     cluster, node = cluster_of(machine), machine.read().hostname
-    with cluster.edit() as state:
-        guest = next((one for one in state.guests if one.vmid == int(vmid)), None)
-        if problem := _problem(state, guest, node, verb, options):
-            sys.stderr.write(f"{problem}\n")
-            return DIED
-        if guest is None:
-            name = options.pop("name")
-            state.guests.append(Guest(vmid=int(vmid), node=node, name=name, status="stopped", config=options))
-        elif verb == "set":
-            guest.config |= {key: _allocated(cluster, guest, key, value) for key, value in options.items()}
-            replace_file(
-                cluster.pve / "nodes" / guest_files.path_of(guest), guest_files.text_of(guest).encode()
-            )
-        elif verb == "stop":
-            guest.status = "stopped"
-        else:
-            assert "destroy-unreferenced-disks" not in options, "provd destroys only what it has created"
-            state.guests.remove(guest)
-            state.orphans += _volumes(guest) if state.faults.volumes_busy else []
-            shutil.rmtree(directory_of(cluster, guest.vmid), ignore_errors=True)
-    return 0
-
-
-def _problem(state: ClusterState, guest: Guest | None, node: str, verb: str, options: dict[str, str]) -> str:
-    if not state.quorate:
-        return "cluster not ready - no quorum?"
-    if verb == "create":
-        return "" if guest is None else f"VM {guest.vmid} already exists on node '{guest.node}'"
-    if guest is None or guest.node != node:
-        return f"Configuration file 'nodes/{node}/qemu-server/….conf' does not exist"
-    if "lock" in guest.config:
-        return f"VM is locked ({guest.config['lock']})"
-    if verb == "destroy" and guest.status == "running":
-        return f"VM {guest.vmid} is running - destroy failed"
-    for storage in (value.partition(":")[0] for key, value in options.items() if _DISK.fullmatch(key)):
-        if not any(one.storage == storage and "images" in one.content for one in state.storages):
-            return f"storage '{storage}' does not support vm images"
-    return ""
-
-
-def _allocated(cluster: Cluster, guest: Guest, key: str, value: str) -> str:
-    """`STORAGE:GIB` becomes a volume."""
-    if not _DISK.fullmatch(key):
-        return value
-    volume, *options = value.split(",")
-    storage, _, gib = volume.partition(":")
-    size = int(gib) << 30
-    for source in [one for one in options if one.startswith("import-from=")]:
-        options.remove(source)
-        directory_of(cluster, guest.vmid).mkdir(parents=True, exist_ok=True)
-        size = (
-            Path(shutil.copy(source.partition("=")[2], directory_of(cluster, guest.vmid) / key))
-            .stat()
-            .st_size
-        )
-    return ",".join([f"{storage}:vm-{guest.vmid}-disk-{key}", *options, f"size={size}"])
-
-
-def _volumes(guest: Guest) -> list[str]:
-    return [value.partition(",")[0] for key, value in guest.config.items() if _DISK.fullmatch(key)]
-
-
-def pvesm(machine: Machine, words: list[str]) -> int:
-    """`pvesm list STORAGE --vmid ID`. Everything else prints nothing."""
-    if words[0] != "list" or "--vmid" not in words:
+    if verb == "config":
+        lines = guest_files.text_of(find_guest(cluster.read(), node, kind, vmid)).partition("\n[")[0]
+        print(*sorted(one for one in lines.splitlines() if not one.startswith("#")), sep="\n")
         return 0
-    state, storage, vmid = cluster_of(machine).read(), words[1], words[-1]
-    if all(one.storage != storage for one in state.storages):
-        sys.stderr.write(f"storage '{storage}' does not exist\n")
-        return DIED
-    print("Volid Format Type Size VMID")
-    for volume in (*state.orphans, *(volume for guest in state.guests for volume in _volumes(guest))):
-        if volume.startswith(f"{storage}:vm-{vmid}-"):
-            print(volume, "raw images 1073741824", vmid)
+    with changing(machine) as state:
+        require_quorum(machine, state)
+        if verb == "create":
+            new = Guest(vmid=int(vmid), node=node, type=kind, status="stopped", name=options.get("name", ""))
+            new.config = {"smbios1": f"uuid={uuid4()}"} if kind == "qemu" else {}
+            register(machine, state, new)
+        guest = find_guest(state, node, kind, vmid)
+        if verb == "unlock":
+            guest.config.pop("lock", None)
+        require_unlocked(guest)
+        match verb:
+            case "create" | "set":
+                configure(cluster, state, guest, options)
+            case "rescan":
+                rescan(state, guest)
+            case "stop":
+                guest.status = "stopped"
+                return 0
+            case "destroy":
+                _destroy(state, guest, options)
+                (machine.pve / "nodes" / guest_files.path_of(guest)).unlink(missing_ok=True)
+                shutil.rmtree(directory_of(cluster, guest.vmid), ignore_errors=True)
+                return 0
+        guest_files.save(machine.pve / "nodes", guest)
     return 0
+
+
+def register(machine: Machine, state: ClusterState, guest: Guest) -> None:
+    """Add a guest. Its ID is free if no node has a configuration file for it."""
+    for file in (machine.pve / "nodes").glob(f"*/*/{guest.vmid}.conf"):
+        kind = "CT" if file.parent.name == "lxc" else "VM"
+        raise Refused(f"{kind} {guest.vmid} already exists on node '{file.parts[-3]}'")
+    put_guest(state, guest)
+
+
+def put_guest(state: ClusterState, guest: Guest) -> None:
+    state.guests = list(({one.vmid: one for one in state.guests} | {guest.vmid: guest}).values())
+
+
+def configure(cluster: Cluster, state: ClusterState, guest: Guest, options: dict[str, str]) -> None:
+    """A volume that loses its key becomes unused. Deleting the key of an unused one frees it."""
+    before, is_forced = contents.named(guest), options.pop("force", "0") == "1"
+    for key in re.findall(r"[^,; ]+", options.pop("delete", "")):
+        guest.config.pop(key, None)
+        if key in before and (is_forced or key.startswith("unused")):
+            free_own(state, guest, [before.pop(key)])
+    for key, value in sorted(options.items(), key=lambda one: (one[0] != "rootfs", one[0])):
+        is_disk = contents.DISK.fullmatch(key) and re.match(r"[\w.-]+:", value)
+        guest.config[key] = _disk(cluster, state, guest, key, value) if is_disk else value
+    _keep_as_unused(guest, [one for one in before.values() if contents.owner_of(one) == guest.vmid])
+
+
+def rescan(state: ClusterState, guest: Guest) -> None:
+    _keep_as_unused(guest, sorted(one.volid for one in contents.owned_by(state, guest.node, guest.vmid)))
+
+
+def free_own(state: ClusterState, guest: Guest, volids: list[str]) -> None:
+    """A volume with the ID of another guest in its name stays."""
+    for volid in volids:
+        if contents.owner_of(volid) == guest.vmid and not state.faults.volumes_busy:
+            contents.free(state, guest.node, volid)
+
+
+def allocate(state: ClusterState, guest: Guest, name: str, size: int) -> str:
+    """Returns the ID of a new empty volume on the storage `name`."""
+    storage = find_storage(state, guest.node, name)
+    content, what = ("rootdir", "container directories") if guest.type == "lxc" else ("images", "vm images")
+    if content not in storage.content:
+        raise Refused(f"storage '{name}' does not support {what}")
+    volid = contents.free_name(state, guest.node, storage, guest, size)
+    return contents.put(state, guest.node, volid, "", size).volid
+
+
+def _disk(cluster: Cluster, state: ClusterState, guest: Guest, key: str, value: str) -> str:
+    """`STORAGE:GIB` becomes a new volume, and any other one has to exist."""
+    volid, *options = value.split(",")
+    storage, _, name = volid.partition(":")
+    if re.fullmatch(r"[\d.]+", name):
+        size = int(float(name) * (1 << 30))
+        for source in [one for one in options if one.startswith("import-from=")]:
+            options.remove(source)
+            (directory := directory_of(cluster, guest.vmid)).mkdir(parents=True, exist_ok=True)
+            size = Path(shutil.copy(source.partition("=")[2], directory / key)).stat().st_size
+        volid = allocate(state, guest, storage, size)
+    if (volume := contents.find(state, guest.node, volid)) is None:
+        raise Refused(f"volume '{volid}' does not exist")
+    if key.startswith("unused"):
+        return volid
+    unit = next(one for one in reversed(contents.UNITS) if volume.size % contents.UNITS[one] == 0)
+    options = [one for one in options if not one.startswith("size=")]
+    return ",".join([volid, *options, f"size={volume.size // contents.UNITS[unit]}{unit}"])
+
+
+def _keep_as_unused(guest: Guest, volids: list[str]) -> None:
+    used = {volid for key, volid in contents.named(guest).items() if not key.startswith("unused")}
+    guest.config = {k: v for k, v in guest.config.items() if not (k.startswith("unused") and v in used)}
+    for volid in volids:
+        if volid not in contents.named(guest).values():
+            guest.config[next(key for n in count() if (key := f"unused{n}") not in guest.config)] = volid
+
+
+def _destroy(state: ClusterState, guest: Guest, options: dict[str, str]) -> None:
+    """Replicas on other nodes stay."""
+    name = f"{noun(guest)} {guest.vmid}"
+    services = [one for one in state.ha_resources if one.sid.endswith(f":{guest.vmid}")]
+    jobs = [one for one in state.replication if one.guest == guest.vmid]
+    if guest.config.get("protection") == "1":
+        raise Refused(f"can't remove {name} - protection mode enabled")
+    if services and options.get("purge") != "1":
+        raise Refused(f"unable to remove {name} - used in HA resources and purge parameter not set.")
+    if jobs and options.get("purge") != "1":
+        raise Refused(f"There is a replication job '{jobs[0].id}' for guest '{guest.vmid}'")
+    if guest.status != "stopped":
+        raise Refused(f"{name} is running - destroy failed")
+    if options.get("destroy-unreferenced-disks") == "1":
+        rescan(state, guest)
+    free_own(state, guest, list(contents.named(guest).values()))
+    state.guests.remove(guest)
+    state.ha_resources = [one for one in state.ha_resources if one not in services]
+    state.replication = [one for one in state.replication if one not in jobs]

@@ -1,16 +1,17 @@
-"""The content of storages, and restores from backups (qemu-server 9.2, pve-container 6.1)."""
+"""Storages and their content, and `pvesm` (pve-storage 9.1)."""
 
-import re
-import sys
+from pathlib import Path
 from typing import Any
 
-from attrs import evolve
-
-from deploy.lab.cluster import guest_files, node_offer
+from deploy.lab.cluster import backups, contents, node_offer, volume_files
+from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.guest_command import Refused, changing, find_storage, split
 from deploy.lab.cluster.machine import Machine
-from deploy.lab.cluster.pvecm import DIED
 from deploy.lab.cluster.services import cluster_of
-from deploy.lab.cluster.state import ClusterState, Guest, Storage
+from deploy.lab.cluster.state import ClusterState, Storage, Volume
+
+SYSTEM_DISK = {"pve", "rpool", "var"}
+"""Its volume group, its pool, and the top directory of its storages."""
 
 
 def definition(storage: Storage) -> dict[str, Any]:
@@ -27,25 +28,26 @@ def definition(storage: Storage) -> dict[str, Any]:
 
 def content(state: ClusterState, node: str, storage: Storage) -> list[dict[str, Any]]:
     """The response of GET /nodes/NODE/storage/STORAGE/content."""
-    is_shared = storage.shared and storage.type != "dir"  # Marking a directory does not share it.
-    disks = {
-        volume
-        for guest in state.guests
-        if is_shared or guest.node == node
-        for volume in guest_files.volumes_of(guest)
-        if volume not in guest.lost
-    } | {volume for guest in state.guests for volume in guest.replicas.get(node, ())}
     return [
+        *(_volume_row(state, one) for one in contents.on_storage(state, node, storage.storage)),
         *(
-            {"content": "images", "volid": one}
-            for one in sorted(disks)
-            if one.startswith(f"{storage.storage}:")
-        ),
-        *(
-            _backup_row(volume, at, storage.backup_details.get(volume, {}))
-            for volume, at in storage.backups.items()
+            _backup_row(volid, storage.backups[volid], one)
+            for volid, one in backups.visible(storage, node).items()
         ),
     ]
+
+
+def _volume_row(state: ClusterState, volume: Volume) -> dict[str, Any]:
+    if not (vmid := contents.owner_of(volume.volid)):
+        return {"content": "iso", "format": "iso", "size": volume.size, "volid": volume.volid}
+    is_container = any((one.vmid, one.type) == (vmid, "lxc") for one in state.guests)
+    return {
+        "content": "rootdir" if is_container else "images",
+        "format": "subvol" if "subvol-" in volume.volid else "raw",
+        "size": volume.size,
+        "vmid": vmid,
+        "volid": volume.volid,
+    }
 
 
 def _backup_row(volume: str, at: float, details: dict[str, Any]) -> dict[str, Any]:
@@ -53,68 +55,67 @@ def _backup_row(volume: str, at: float, details: dict[str, Any]) -> dict[str, An
     return {
         "content": "backup",
         "ctime": int(at),
+        "format": volume.partition(".")[2] or f"pbs-{volume.split('/')[1]}",
         "size": details.get("size", 1 << 30),
         **verified,
+        "vmid": contents.guest_in(volume),
         "volid": volume,
     }
 
 
-def backup_config(state: ClusterState, volume: str) -> str | None:
-    """The response of GET /nodes/NODE/vzdump/extractconfig."""
-    if (guest := _saved_guest(state, volume)) is None:
-        return None
-    held = [key for key in _disks(guest) if guest.type == "qemu" and "backup=0" not in guest.config[key]]
-    return guest_files.text_of(guest) + "".join(f"#qmdump#map:{key}:drive-{key}:::\n" for key in held)
-
-
-def _saved_guest(state: ClusterState, volume: str) -> Guest | None:
-    storage = next((one for one in state.storages if volume in one.backups), None)
-    guest = next((one for one in state.guests if re.search(f"[-/]{one.vmid}[-/]", volume)), None)
-    if storage is None or guest is None:
-        return None
-    return evolve(
-        guest, snapshots=[], config=storage.backup_details.get(volume, {}).get("config", guest.config)
-    )
-
-
-def _disks(guest: Guest) -> list[str]:
-    keys = filter(re.compile(r"(scsi|virtio|sata|ide|efidisk|tpmstate)\d+").fullmatch, guest.config)
-    return [key for key in keys if "media=cdrom" not in guest.config[key]]
+def erase(machine: Machine, names: set[str]) -> None:
+    """The machine loses its storages in the pools, volume groups and top directories with these names."""
+    if not (machine.document.exists() and Cluster(Path(machine.read().cluster_dir)).document.exists()):
+        return
+    node = machine.read().hostname
+    with cluster_of(machine).edit() as state:
+        if node in state.nodes and state.nodes[node].root not in (None, str(machine.root.resolve())):
+            return  # Another machine has taken its place.
+        rows = map(definition, state.storages)
+        places = {row["storage"]: row.get("pool") or row.get("vgname") or row["path"][1:] for row in rows}
+        contents.erase(state, node, [one for one, place in places.items() if place.split("/")[0] in names])
 
 
 def zfs_snapshots(machine: Machine, words: list[str]) -> int:
     """`zfs list -H -t snapshot -o name`."""
     state = cluster_of(machine).read()
-    pools = {one.storage: definition(one).get("pool") for one in state.storages}
-    for guest in state.guests:
-        for volume, at in guest.replicas.get(machine.read().hostname, {}).items():
-            storage, _, name = volume.partition(":")
-            print(f"{pools[storage]}/{name}@__replicate_{guest.vmid}-0_{int(at)}__")
+    for storage in state.storages:
+        for volume in contents.on_storage(state, machine.read().hostname, storage.storage):
+            dataset = f"{definition(storage).get('pool')}/{volume.volid.partition(':')[2]}"
+            for job, at in volume.snapshots.items():
+                print(f"{dataset}@__replicate_{job}_{int(at)}__")
     return 0
 
 
-def qmrestore(machine: Machine, words: list[str]) -> int:
-    backup, vmid = words
-    return restore(machine, "qemu", int(vmid), backup)
-
-
-def restore(machine: Machine, kind: str, vmid: int, backup: str) -> int:
-    """Without --force, so the ID must be unused. A failure leaves no configuration.
-
-    A mount point that the backup lacks is created empty, and such a disk is left out.
-    """
-    node = machine.read().hostname
-    file = machine.pve / "nodes" / node / ("lxc" if kind == "lxc" else "qemu-server") / f"{vmid}.conf"
-    with cluster_of(machine).edit() as state:
-        if file.exists():
-            problem = f"{'CT' if kind == 'lxc' else 'VM'} {vmid} already exists on node '{node}'"
-        elif (saved := _saved_guest(state, backup)) is None:
-            problem = f"volume '{backup}' does not exist"
-        else:
-            guest = next(one for one in state.guests if one.vmid == vmid)
-            guest.lost, guest.status = [], "stopped"
-            guest.config = {key: value for key, value in saved.config.items() if "backup=0" not in value}
-            file.write_text(guest_files.text_of(guest))
-            return 0
-    sys.stderr.write(f"unable to restore {vmid} - {problem}\n")
-    return DIED
+def pvesm(machine: Machine, words: list[str]) -> int:
+    """Other verbs than these do nothing."""
+    (arguments, options), node, cluster = split(words), machine.read().hostname, cluster_of(machine)
+    match arguments:
+        case ["list", name]:
+            state = cluster.read()
+            rows = content(state, node, find_storage(state, node, name))
+            print("Volid Format Type Size VMID")
+            for row in rows:
+                if all(str(row.get(key)) == value for key, value in options.items()):
+                    print(*(row.get(key, "") for key in ("volid", "format", "content", "size", "vmid")))
+        case ["extractconfig", backup]:
+            print(backups.extract_config(cluster.read(), node, backup))
+        case ["path", volid]:
+            state = cluster.read()
+            print(volume_files.expose(cluster.volumes, state, contents.key_of(state, node, volid)))
+        case ["alloc", name, vmid, file, size]:
+            with changing(machine) as state:
+                has_files = contents.has_files(find_storage(state, node, name))
+                volid = f"{name}:{vmid}/{file}" if has_files else f"{name}:{file}"
+                if contents.find(state, node, volid):
+                    raise Refused(f"disk image '{volid}' already exists")
+                contents.put(state, node, volid, "", contents.size_of(f"size={size}K"))
+            print(f"successfully created '{volid}'")
+        case ["free", volid]:  # It does not ask whether a guest uses the volume.
+            with changing(machine) as state:
+                storage = find_storage(state, node, volid.partition(":")[0])
+                contents.free(state, node, volid)
+                if volid in backups.visible(storage, node):
+                    del storage.backups[volid]
+                    storage.backup_details.pop(volid, None)
+    return 0

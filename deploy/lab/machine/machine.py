@@ -17,6 +17,7 @@ from tempfile import TemporaryDirectory
 import trio
 from attrs import define, evolve, field
 
+from deploy.lab.cluster import volumes
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.https_server import serve_api
 from deploy.lab.cluster.machine import Machine as PveRoot
@@ -147,6 +148,7 @@ class Machine:
         """Put a blank disk of the same model into a machine that is off."""
         assert self.hardware is not None
         [old] = (disk for disk in self.hardware.disks if disk.slot == slot)
+        self._lose_volumes(old)
         if self._holds_system(old):
             self._remove_system()
         shutil.rmtree(self.directory / "disks" / slot, ignore_errors=True)
@@ -255,6 +257,7 @@ class Machine:
         return [f"{(data / 'kind').read_text().replace('osd', 'LVM2_member')} {(data / 'name').read_text()}"]
 
     def _erase(self, disk: Disk) -> None:
+        self._lose_volumes(disk)
         if self._holds_system(disk):
             self._remove_system()
         counter = self.directory / "disks" / f"{disk.slot}.wipes"
@@ -262,7 +265,13 @@ class Machine:
         counter.write_text(str(self.wipes(disk.slot) + 1))
         shutil.rmtree(self.directory / "disks" / disk.slot, ignore_errors=True)
 
+    def _lose_volumes(self, disk: Disk) -> None:
+        """Those in the pool or volume group of a data disk. The installed system knows its node."""
+        if (name := self.directory / "disks" / disk.slot / "name").exists():
+            volumes.erase(PveRoot(self.root), {name.read_text()} - volumes.SYSTEM_DISK)
+
     def _remove_system(self) -> None:
+        volumes.erase(PveRoot(self.root), volumes.SYSTEM_DISK)
         self._bootable.unlink(missing_ok=True)
         shutil.rmtree(self.root, ignore_errors=True)
 
@@ -295,6 +304,8 @@ class Machine:
         )
         first_boot = None if order.first_boot is None else await installer.fetch_first_boot(order.first_boot)
         await self._moment(1)
+        for disk in order.disks:
+            self._lose_volumes(disk)
         self._remove_system()  # also if it was on another disk, because a simulated machine has only one
         for disk in order.disks:
             self._erase(disk)

@@ -84,7 +84,7 @@ async def test_disks_that_stay_are_named(bench):
     bench.world.set_faults(volumes_busy=True)
     over, result = await bench.run(keep_minutes=60)
     assert (over["outcome"], result["machine_exists"], result["keep_until"]) == ("done", True, None)
-    assert f"local-lvm:vm-{result['vmid']}-disk-sata0" in over["detail"]
+    assert f"local-lvm:vm-{result['vmid']}-disk-0" in over["detail"]
 
 
 async def test_a_cancelled_test_keeps_nothing(bench):

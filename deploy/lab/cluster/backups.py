@@ -1,0 +1,173 @@
+"""`vzdump`, `qmrestore` and `pct restore` (pve-manager 9.2, qemu-server 9.2, pve-container 6.1)."""
+
+import re
+import time
+from typing import Any
+
+from attrs import evolve
+
+from deploy.lab.cluster import contents, guest_files, virtual_machines
+from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.guest_command import (
+    Refused,
+    changing,
+    find_storage,
+    noun,
+    require_quorum,
+    require_unlocked,
+    split,
+)
+from deploy.lab.cluster.machine import Machine
+from deploy.lab.cluster.services import cluster_of
+from deploy.lab.cluster.state import ClusterState, Guest, Storage
+
+
+def visible(storage: Storage, node: str) -> dict[str, dict[str, Any]]:
+    """The details of the backups that this node sees, by volume ID."""
+    details = {volid: storage.backup_details.get(volid, {}) for volid in storage.backups}
+    return {volid: one for volid, one in details.items() if one.get("node", node) == node}
+
+
+def vzdump(machine: Machine, words: list[str]) -> int:
+    """It skips guests of other nodes without an error. `contents.realize` fills the backup."""
+    (vmids, options), node = split(words), machine.read().hostname
+    with changing(machine) as state:
+        storage = find_storage(state, node, options.get("storage", "local"))
+        if "backup" not in storage.content:
+            raise Refused(f"can't use storage '{storage.storage}' for backups - wrong content type")
+        for guest in (one for one in state.guests if one.node == node and str(one.vmid) in vmids):
+            require_unlocked(guest)
+            if guest.lost:
+                raise Refused(f"ERROR: Backup of VM {guest.vmid} failed - no such volume '{guest.lost[0]}'")
+            at = time.time()
+            while (volid := _name(storage, guest, at)) in storage.backups:
+                at += 1
+            storage.backups[volid] = at
+            storage.backup_details[volid] = {} if contents.is_shared(storage) else {"node": node}
+    return 0
+
+
+def _name(storage: Storage, guest: Guest, at: float) -> str:
+    name = f"vzdump-{guest.type}-{guest.vmid}-%Y_%m_%d-%H_%M_%S.{'tar' if guest.type == 'lxc' else 'vma'}"
+    name = f"{noun(guest).lower()}/{guest.vmid}/%FT%TZ" if storage.type == "pbs" else name
+    return time.strftime(f"{storage.storage}:backup/{name}", time.gmtime(at))
+
+
+def extract_config(state: ClusterState, node: str, backup: str) -> str:
+    """The response of GET /nodes/NODE/vzdump/extractconfig."""
+    guest, details = _open(state, node, backup)
+    storages = {key: volid.partition(":")[0] for key, volid in contents.named(guest).items()}
+    held = details["data"] if guest.type == "qemu" else ()
+    hints = (f"#qmdump#map:{key}:drive-{key}:{storages.get(key, '')}:raw:\n" for key in held)
+    return guest_files.text_of(guest) + "".join(hints)
+
+
+def _open(state: ClusterState, node: str, backup: str) -> tuple[Guest, dict[str, Any]]:
+    details = visible(find_storage(state, node, backup.partition(":")[0]), node).get(backup, {})
+    if "data" not in details:
+        raise Refused(f"volume '{backup}' does not exist")
+    config = {key: value for key, value in details["config"].items() if not re.match("unused|lock", key)}
+    kind = "lxc" if re.search("-lxc-|/ct/", backup) else "qemu"
+    vmid = contents.guest_in(backup)
+    return Guest(vmid=vmid, node=node, type=kind, name=details["name"], config=config), details
+
+
+def qmrestore(machine: Machine, words: list[str]) -> int:
+    (backup, vmid), options = split(words)
+    return _restore(machine, int(vmid), backup, options)
+
+
+def pct_restore(machine: Machine, words: list[str]) -> int:
+    (vmid, backup), options = split(words)
+    return _restore(machine, int(vmid), backup, options)
+
+
+def _restore(machine: Machine, vmid: int, backup: str, options: dict[str, str]) -> int:
+    """With --force, the old volumes are freed before the data of the backup is read."""
+    node = machine.read().hostname
+    with changing(machine) as state:
+        require_quorum(machine, state)
+        saved, details = _open(state, node, backup)
+        old = next((one for one in state.guests if one.vmid == vmid), saved)
+        guest = evolve(old, vmid=vmid, node=node, type=saved.type, status="stopped")
+        guest.config, guest.snapshots, guest.comments = {}, [], []
+        file = machine.pve / "nodes" / guest_files.path_of(guest)
+        if options.pop("force", "0") == "1" and file.exists():
+            _require_replaceable(old)
+            replaced = contents.named(old)
+            virtual_machines.put_guest(state, guest)
+        else:
+            replaced = {}
+            virtual_machines.register(machine, state, guest)
+        if guest.type == "lxc":
+            new = _container(cluster_of(machine), state, guest, saved, replaced, options)
+        else:
+            virtual_machines.free_own(
+                state, guest, [replaced[key] for key in details["data"] & replaced.keys()]
+            )
+            new = _machine(state, guest, saved, list(details["data"]), options.get("storage", ""))
+        targets = {key: contents.find(state, node, volid) for key, volid in contents.named(guest).items()}
+        if not details.get("damaged") and (guest.type == "qemu" or all(targets.values())):
+            for key, data in details["data"].items():
+                if target := targets.get(key):
+                    target.data = data
+            guest_files.save(machine.pve / "nodes", guest)
+            return 0
+        virtual_machines.free_own(state, guest, new)
+        guest.config = {}
+        if guest.type == "lxc":
+            file.unlink(missing_ok=True)
+    raise Refused(f"unable to restore {noun(guest)} {vmid} - extracting '{backup}' failed")
+
+
+def _require_replaceable(old: Guest) -> None:
+    require_unlocked(old)
+    if old.config.get("protection") == "1":
+        raise Refused(f"unable to restore {noun(old)} {old.vmid} - protection mode enabled")
+    if old.status != "stopped":
+        raise Refused(f"unable to restore {noun(old)} {old.vmid} - it is running")
+
+
+def _machine(state: ClusterState, guest: Guest, saved: Guest, held: list[str], storage: str) -> list[str]:
+    """An excluded disk becomes a comment, and each other volume with its ID unused. Returns the new ones."""
+    guest.config, new = dict(saved.config), []
+    for key, value in sorted(saved.config.items()):
+        source, comma, options = value.partition(",")
+        place = storage or contents.named(saved).get(key, "local").partition(":")[0]
+        if key in held:
+            new.append(virtual_machines.allocate(state, guest, place, contents.size_of(options)))
+            guest.config[key] = f"{new[-1]}{comma}{options}"
+        elif "backup=0" in options:
+            guest.comments.append(f"#{key}: {guest.config.pop(key)}".replace(":", "%3A"))
+        elif contents.owner_of(source) and "-cloudinit" in source:
+            contents.ensure(state, guest.node, source)
+    virtual_machines.rescan(state, guest)
+    return new
+
+
+def _container(
+    cluster: Cluster,
+    state: ClusterState,
+    guest: Guest,
+    saved: Guest,
+    replaced: dict[str, str],
+    options: dict[str, str],
+) -> list[str]:
+    """With --rootfs it gets only the mount points that are named, else all on one storage.
+
+    The old volumes are freed after the new ones were made. Returns the new ones.
+    """
+    storage = options.pop("storage", "local")
+    before = {one.volid for one in contents.owned_by(state, guest.node, guest.vmid)}
+    if "rootfs" in options:
+        guest.config = {key: value for key, value in saved.config.items() if not contents.DISK.fullmatch(key)}
+    elif any(map(contents.DISK.fullmatch, options)):
+        raise Refused("mount points configured, but 'rootfs' not set - aborting")
+    else:
+        guest.config = dict(saved.config)
+        for key, volid in sorted(contents.named(saved).items(), key=lambda one: (one[0] != "rootfs", one)):
+            made = virtual_machines.allocate(state, guest, storage, contents.size_of(saved.config[key]))
+            guest.config[key] = saved.config[key].replace(volid, made)
+    virtual_machines.configure(cluster, state, guest, options)
+    virtual_machines.free_own(state, guest, list(replaced.values()))
+    return [volid for volid in contents.named(guest).values() if volid not in before]

@@ -1,0 +1,75 @@
+"""What replication and migration do to volumes (pve-guest-common 6.0, Replication.pm; pve-storage 9.1)."""
+
+from deploy.lab.cluster import contents
+from deploy.lab.cluster.state import ClusterState, Guest, ReplicationJob
+
+
+def job_to(state: ClusterState, guest: Guest, target: str) -> ReplicationJob | None:
+    """A migration runs this job even if it is disabled."""
+    return next((one for one in state.replication if (one.guest, one.target) == (guest.vmid, target)), None)
+
+
+def replicated(state: ClusterState, guest: Guest) -> list[str]:
+    return [
+        volid
+        for key, volid in _local(state, guest).items()
+        if contents.storage_of(state, volid).type == "zfspool" and "replicate=0" not in guest.config[key]
+    ]
+
+
+def replication_problem(state: ClusterState, guest: Guest, target: str) -> str:
+    for volid in replicated(state, guest):
+        source, copy = (contents.find(state, node, volid) for node in (guest.node, target))
+        if source is None:
+            return f"zfs error: cannot open '{volid}': dataset does not exist"
+        if copy and not source.snapshots.items() & copy.snapshots.items():
+            return f"No common base snapshot on volume(s) {volid}"
+    return ""
+
+
+def replicate(state: ClusterState, guest: Guest, job: ReplicationJob, now: float) -> str:
+    """The target loses what was written there, and each replica that the guest no longer names.
+
+    Returns the problem, if there is one. Those replicas are deleted even then.
+    """
+    wanted = replicated(state, guest)
+    for copy in contents.owned_by(state, job.target, guest.vmid):
+        if job.id in copy.snapshots and copy.volid not in wanted:
+            contents.free(state, job.target, copy.volid)
+    if problem := replication_problem(state, guest, job.target):
+        return problem
+    for volid in wanted:
+        source = contents.ensure(state, guest.node, volid)
+        source.snapshots[job.id], source.is_declared = now, False
+        contents.put(state, job.target, volid, source.data, source.size).snapshots = dict(source.snapshots)
+    return ""
+
+
+def migration_problem(state: ClusterState, guest: Guest, target: str) -> str:
+    if missing := [one for one in _local(state, guest).values() if one in guest.lost]:
+        return f"Problem found while scanning volumes - volume '{missing[0]}' does not exist"
+    return replication_problem(state, guest, target) if job_to(state, guest, target) else ""
+
+
+def migrate(state: ClusterState, guest: Guest, target: str, now: float) -> None:
+    """A replicated volume also stays where it was. Another one gets a new name if its own is taken."""
+    if job := job_to(state, guest, target):
+        replicate(state, guest, job, now)
+    for key, volid in _local(state, guest).items():
+        source = contents.find(state, guest.node, volid)
+        if source is None or (job and volid in replicated(state, guest)):
+            continue
+        name = volid
+        if contents.find(state, target, volid):
+            name = contents.free_name(state, target, contents.storage_of(state, volid), guest, source.size)
+        contents.put(state, target, name, source.data, source.size).snapshots = source.snapshots
+        contents.free(state, guest.node, volid)
+        guest.config[key] = guest.config[key].replace(volid, name)
+
+
+def _local(state: ClusterState, guest: Guest) -> dict[str, str]:
+    return {
+        key: volid
+        for key, volid in contents.named(guest).items()
+        if contents.owner_of(volid) and not contents.storage_of(state, volid).shared
+    }
