@@ -1,0 +1,65 @@
+"""When replication overwrites or deletes the copy on another node."""
+
+from contract.scratch import SIZE, until
+from provd.cluster.leave.commands import migrate_command
+from provd.cluster.replace.commands import take_over_command
+from provd.cluster.replace.remains import read_replicas, read_volumes
+from provd.cluster.status.survey import survey
+
+
+async def jobs(pve, scratch):
+    found = (await survey(pve.api)).replication
+    return [(one.source, one.target, one.disabled) for one in found if one.guest == scratch.vmid]
+
+
+async def test_a_migration_runs_a_disabled_job_and_overwrites_newer_data(pve, scratch):
+    one, two, _ = pve.nodes
+    disk = (await scratch.machine(f"--scsi0 {pve.pool}:{SIZE}"))["scsi0"]
+    await scratch.write(one, disk, "old")
+    job = await scratch.replicate()
+    await scratch.write(one, disk, "new")
+    await two.output(f"pvesr disable {job}")
+    await two.output(take_over_command(await scratch.stored(), []))
+    assert "is disabled" in await two.refusal(f"pvesr run --id {job}")
+    assert [await scratch.read(node, disk) for node in (one, two)] == ["new", "old"]
+
+    await two.output("pvesr status")  # This turns the job around, as the scheduler does within a minute.
+    assert await jobs(pve, scratch) == [(two.name, one.name, True)]
+    await two.output(migrate_command(await scratch.guest(), one.name, shutdown=None))
+    assert [await scratch.read(node, disk) for node in (one, two)] == ["old", "old"]
+    assert await jobs(pve, scratch) == [(one.name, two.name, True)]
+
+
+async def test_a_job_deletes_the_replica_of_a_disk_that_it_no_longer_covers(pve, scratch):
+    one, two, _ = pve.nodes
+    disks = await scratch.machine(f"--scsi0 {pve.pool}:{SIZE} --scsi1 {pve.pool}:{SIZE}")
+    job = await scratch.replicate()
+    for node in (one, two):
+        assert sum(f"/vm-{scratch.vmid}-" in name for name in await read_replicas(node.run)) == 2
+    await one.output(f"qm set {scratch.vmid} --scsi1 {disks['scsi1']},replicate=0 && pvesr run --id {job}")
+    assert await read_volumes(two.run, pve.pool) & set(disks.values()) == {disks["scsi0"]}
+
+
+async def test_a_job_does_not_overwrite_a_replica_with_a_new_disk_of_its_name(pve, scratch):
+    (one, two, _), vmid = pve.nodes, scratch.vmid
+    disk = (await scratch.machine(f"--scsi0 {pve.pool}:{SIZE}"))["scsi0"]
+    await scratch.write(one, disk, "only copy")
+    job = await scratch.replicate()
+    await one.output(f"pvesm free {disk} && pvesm alloc {pve.pool} {vmid} vm-{vmid}-disk-0 64M")
+    assert "No common base snapshot" in await one.refusal(f"pvesr run --id {job}")
+    assert "replication job" in await one.refusal(f"qm destroy {vmid}")
+    await one.output(f"pvesr delete {job} --force")
+    assert (await jobs(pve, scratch), await scratch.read(two, disk)) == ([], "only copy")
+
+
+async def test_deleting_a_disabled_job_deletes_its_replica(pve, scratch):
+    one, two, _ = pve.nodes
+    disk = (await scratch.machine(f"--scsi0 {pve.pool}:{SIZE}"))["scsi0"]
+    job = await scratch.replicate()
+    await one.output(f"pvesr disable {job} && pvesr delete {job}")
+
+    async def is_removed():
+        return all(row["id"] != job for row in await pve.api.get("/cluster/replication"))
+
+    await until(is_removed)
+    assert [await scratch.read(node, disk) for node in (one, two)] == ["", None]
