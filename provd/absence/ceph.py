@@ -30,8 +30,10 @@ async def ask_ceph(run: Run, absence: Absence, facts: AbsenceFacts) -> CephAnswe
     try:
         services = await scripts.services_on(run, others) if others else ()
         osds = await scripts.check_safe(run, keeps_monitor=not absence.leaves, others=services)
-        is_shown = absence.leaves and not absence.is_due
-        return CephAnswer(osds=osds, problems=tuple((await read_status(run)).problems) if is_shown else ())
+        if absence.is_due:
+            return CephAnswer(osds=osds)
+        status = await read_status(run)
+        return CephAnswer(osds=osds, problems=tuple(status.problems), other_errors=tuple(status.other_errors))
     except ProfileFailed as exc:
         return CephAnswer(objection=str(exc))
 
@@ -73,4 +75,8 @@ def ceph(absence: Absence, facts: AbsenceFacts) -> Check | None:
     if answer.problems:
         message = f"Ceph can do without {absent}, but is not healthy: {listed(answer.problems)}."
         return warning(title, message, advice="Repair that first. The last step waits until Ceph is healthy.")
+    if answer.other_errors:
+        errors = listed(answer.other_errors)
+        message = f"Ceph can do without {absent}. It has errors for which provd does not wait: {errors}."
+        return warning(title, message, advice="Look at `ceph health detail`.")
     return ok(title, f"Ceph can do without {absent}. provd sets `noout` for {name} meanwhile.")
