@@ -17,7 +17,7 @@ from provd.domain.machines.power import PowerState
 from provd.domain.text.wording import duration, listed
 from provd.preflight.replacement.old_machine import OldMachines
 from provd.preflight.replacement.places import DeadNode
-from provd.profile.cluster_files.prepare import HA, REPLICATION, STORAGE, ClusterFiles
+from provd.profile.cluster_files.prepare import CLUSTER_ID, HA, REPLICATION, STORAGE, ClusterFiles
 from provd.profile.cluster_files.save import cluster_part
 from provd.profile.old_system import OldSystem
 from provd.store import hosts
@@ -25,6 +25,7 @@ from provd.store.cluster import snapshots
 from provd.store.database import Db
 
 NAME = "last node"
+NEW_ID = "The cluster gets a new ID, because Proxmox VE lets nobody write the old one."
 
 
 @frozen(kw_only=True)
@@ -136,6 +137,8 @@ def others_are_off(last: LastNode, name: str, *, has_word: bool) -> Check:
 def configuration(last: LastNode, at: datetime) -> Check:
     age = duration(max(0, (at - last.saved_at).total_seconds()))
     message = f"The cluster gets its configuration of {age} ago: guests, storages, users, jobs and firewall."
+    if CLUSTER_ID in last.files.files:
+        message += f" {NEW_ID}"
     if last.passed_over:
         advice = "If you override this check, all later changes are lost, such as new guests."
         return blocked("cluster configuration", f"{message} {last.passed_over}", advice=advice)

@@ -11,6 +11,8 @@ from provd.domain.text.untrusted_json import one_line
 from provd.profile.restore.archive import Entry, Files
 
 HA, REPLICATION, STORAGE, KEYS = "ha/resources.cfg", "replication.cfg", "storage.cfg", "priv/authorized_keys"
+CLUSTER_ID = "cluster-id"
+"""Since Proxmox VE 9.3, pmxcfs creates it, and lets nobody write it."""
 
 _GUEST = re.compile(r"nodes/([^/]+)/(qemu-server|lxc)/([0-9]{1,9})\.conf")
 _OF_OLD_SYSTEMS = re.compile(r"corosync\.conf.*|priv/known_hosts|nodes/[^/]+/(pve-ssl\..*|ssh_known_hosts)")
@@ -91,6 +93,7 @@ class ClusterFiles:
     def for_last_node(self, revoked: Collection[str]) -> Files:
         """`revoked` are more public SSH keys that must not open the new cluster, without type and comment."""
         files = {path: one for path, one in self.files.items() if not _OF_OLD_SYSTEMS.fullmatch(path)}
+        files.pop(CLUSTER_ID, None)
         for path in [path for path in files if _GUEST.fullmatch(path)]:
             files[path] = Entry.of(_PASSING_LOCK.sub("", self.read(path)))
         for path in _HOLDS.keys() & files.keys():
