@@ -52,6 +52,7 @@ class ClusterLeave:
     async def drain(self, context: OperationContext) -> None:
         """Use HA maintenance to move the services away."""
         node, left, given_up = context.node, "", context.safeguards.given_up
+        # Any command would wake the HA master, which then keeps its watchdog for 15 minutes.
         if not await self._admin.uses_ha(context.password, avoid=node):
             await context.report(Event.MAINTENANCE_STARTED, f"{node} is in maintenance: it gets no guests")
             await context.report(Event.MAINTENANCE_DRAINED, "HA has no services, so provd leaves it idle")

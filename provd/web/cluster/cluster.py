@@ -11,6 +11,7 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.roles import Role
 from provd.operations.create_cluster import ClusterRequest
 from provd.store import hosts
+from provd.store.cluster import maintenance
 from provd.store.cluster.departures import LockHolder
 from provd.store.database import Db
 from provd.web.cluster.connection import connection_context
@@ -141,8 +142,12 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
 
 def cluster_view(parts: Parts) -> ClusterView:
     watch = parts.cluster_monitor
+    view = snapshot_view(watch.last, parts.cluster_connection.remembered())
+    closed = parts.store.read(maintenance.closed)  # HA does not know them while it has no services.
+    for member in view["members"]:
+        member["maintenance"] = member["name"].lower() in closed or member["maintenance"]
     return {
-        **snapshot_view(watch.last, parts.cluster_connection.remembered()),
+        **view,
         "lock": lock_view(parts.membership_lock.holder()),
         "busy": watch.busy,
     }
