@@ -106,6 +106,8 @@ class Migration:
     guest: Guest
     nodes: frozenset[str]
     """Those that have its storages and its mapped devices. They can be offline."""
+    refused: Mapping[str, str] = field(factory=dict)
+    """Why Proxmox VE would refuse a target, by node."""
     needs: Needs = Needs()
     copied: Mapping[str, int] = field(factory=dict)
     """Bytes on local storages that are not replicated, by storage."""

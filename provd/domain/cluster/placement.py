@@ -152,6 +152,8 @@ class _Planner:
         """Why it cannot move to `name` even while it is stopped."""
         if error := self._refusals.get((one.guest.vmid, name)):
             return f"{name}: {error}"
+        if reason := one.refused.get(name):
+            return reason
         if name not in one.nodes:
             return f"{name} lacks some of its storages and devices"
         if one.replicas and name not in one.replicas:
