@@ -39,6 +39,7 @@ totem {
 """
 SAVED = {
     "corosync.conf": COROSYNC,
+    "cluster-id": "abcdefghijklmnopqrst\n",
     "sdn/.running-config": "{}",
     "priv/storage/my nas.pw": "secret",
     "nodes/Pve1/host.fw": "[OPTIONS]\n",
@@ -51,6 +52,7 @@ SAVED = {
     STORAGE: "rbd: own\n\tpool a\n\nrbd: other\n\tmonhost 192.0.2.9\n\nnfs: nas\n\tserver 192.0.2.8",
     KEYS: "ssh-rsa AAAA root@Pve1\nssh-rsa BBBB renamed\nssh-ed25519 CCCC me@laptop\nssh-rsa D root@nas\n",
 }
+REFUSED = "var/lib/pve-cluster/provd-refused"
 VOLATILE = (".vmlist", "priv/authkey.key", "priv/lock/a", "ha/manager_status", "nodes/pve2/lrm_status")
 
 
@@ -97,7 +99,7 @@ def test_nothing_starts_by_itself_and_no_old_system_gets_in():
     ]
 
     new = ClusterFiles(saved.for_last_node(["BBBB"]))
-    assert SAVED.keys() - new.files.keys() == {"corosync.conf", "nodes/Pve1/pve-ssl.key"}
+    assert SAVED.keys() - new.files.keys() == {"cluster-id", "corosync.conf", "nodes/Pve1/pve-ssl.key"}
     assert [new.held(path) for path in (HA, REPLICATION, STORAGE)] == [[], [], []]
     assert new.read(HA).startswith(
         "ct: 101\n\tmax_restart 2\n\tstate ignored\n\nvm: 102\n\tstate ignored\n\n"
@@ -120,6 +122,42 @@ async def test_is_never_written_to_a_system_that_is_in_use_or_has_another_name(t
     root.put(present, "other\n")
     done = await root.run(shell(WRITE, "pve1", "ssh-ed25519 AAAA", "home"))
     assert (done.exit_status, root.calls(), (tmp_path / "etc/pve/user.cfg").exists()) == (1, [], False)
+
+
+def new_system(directory, *paths):
+    root = FakeRoot(directory)
+    root.program("pvecm", 'touch "$PROVD_ROOT/etc/pve/corosync.conf"')
+    root.program("systemctl")
+    for path in ("etc/pve/pve-root-ca.pem", "etc/pve/priv/a", "var/lock/a", "var/lib/pve-cluster/a"):
+        root.put(path, "")
+    root.put("etc/hostname", "pve1\n")
+    for path in paths:
+        root.put(f"{SOURCE}/{path}", "saved")
+    return root
+
+
+async def test_refused_files_are_named_and_kept_and_the_rest_is_written(tmp_path):
+    root = new_system(tmp_path, "a.cfg", "priv/new id", HA, "z.cfg")
+    root.put("etc/pve/priv/new id/in the way", "")
+    root.program("cat", f'case "$1" in ./{HA}) echo sa; exit 1 ;; esac; /bin/cat "$@"')
+    for _ in range(2):
+        done = await root.run(shell(WRITE, "pve1", "ssh-ed25519 AAAA", "home"))
+        assert done.exit_status == 0, done.stderr
+        assert sorted(done.stdout.splitlines()) == [f"refused {HA}", "refused priv/new id"]
+    assert {root.read(one) for one in ("etc/pve/a.cfg", "etc/pve/z.cfg", f"{REFUSED}/{HA}")} == {"saved"}
+    assert not (tmp_path / "etc/pve" / HA).exists()
+
+
+@pytest.mark.parametrize("path", [STORAGE, "priv/pve-root-ca.key", "nodes/pve1/lxc/101.conf"])
+async def test_an_essential_file_ends_the_attempt(tmp_path, path):
+    root, command = new_system(tmp_path, path), shell(WRITE, "pve1", "ssh-ed25519 AAAA", "home")
+    root.program("cmp", "exit 1")
+    done = await root.run(command)
+    assert (done.exit_status, f"did not take {path}" in done.stderr) == (1, True)
+    assert not (tmp_path / "etc/pve/corosync.conf").exists()
+    root.program("cmp")
+    done = await root.run(command)
+    assert (done.exit_status, done.stdout, root.read(f"etc/pve/{path}")) == (0, "", "saved")
 
 
 @pytest.mark.parametrize(("storages", "fate"), [("", "lost"), ("nfs: nas\n\tcontent backup\n", "unknown")])
