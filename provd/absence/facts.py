@@ -138,6 +138,10 @@ class AbsenceFacts:
         return self.cluster.without_node(self.name) if self.cluster is not None else None
 
     @property
+    def is_only_node(self) -> bool:
+        return self.member is not None and self.rest is not None and not self.rest.nodes
+
+    @property
     def guests(self) -> Sequence[Guest]:
         """The guests on the host, if it is a member. Also empty if they are unknown."""
         survey = self.member_survey

@@ -24,6 +24,10 @@ SHUT_DOWN = (
     "(`--shut-down-guests`). provd starts them again."
 )
 NO_TARGET = "Start another node, or end its HA maintenance."
+UNTIE = (
+    "Shut down a guest that only needs a PCI or USB device. For the others, remove the cause as in "
+    "`provd manual guests`, and check again."
+)
 
 
 def guests(absence: Absence, facts: AbsenceFacts) -> Check | None:
@@ -96,7 +100,10 @@ def with_last_guests(check: Check, last: Sequence[Guest]) -> Check:
 def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> Check:
     name, names = facts.name, listed([one.described for one in left])
     evidence = listed([one.described for one in left], 20)
-    if facts.moves_guests(absence) and not facts.targets:
+    if facts.is_only_node:
+        message = f"{name} is the only node, so its guests cannot migrate: {names}."
+        check = blocked("guests", message, evidence)
+    elif facts.moves_guests(absence) and not facts.targets:
         check = blocked("guests", f"No other node can take the guests of {name}.", evidence, NO_TARGET)
     elif facts.moves_guests(absence):
         advice = f"Make sure that provd can log in to {name} over SSH, then check again."
@@ -113,17 +120,13 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
             "guests",
             f"{count} would be lost with the local disks, {running} of them running: {names}.",
             evidence,
-            MOVE_FIRST if can_move else "Migrate or back them up first. Disks on shared storage are kept.",
+            MOVE_FIRST if can_move else "Migrate them to other nodes first." if facts.targets else NO_TARGET,
         )
     elif not facts.is_online:
         advice = "Start it, so that its guests can migrate."
         if absence.purpose is Purpose.REMOVAL:
             advice += " Or remove it without erasing its disks."
         check = blocked("guests", f"{name} is offline and has guests: {names}.", evidence, advice)
-    elif facts.rest is not None and not facts.rest.nodes:
-        check = blocked(
-            "guests", f"{name} is the only node, so its guests cannot migrate: {names}.", evidence
-        )
     else:
         state = "is in maintenance, but has" if facts.in_maintenance else "has"
         check = blocked(
@@ -142,7 +145,9 @@ def _moved(absence: Absence, facts: AbsenceFacts, plan: GuestPlan) -> Check | No
         messages, advice = [], []
         if stuck:
             messages.append(f"These guests cannot migrate to another node: {_reasons(stuck)}.")
-            advice.append("To let them migrate, remove the cause, and check again.")
+            advice.append(
+                UNTIE if absence.leaves else "To let them migrate, remove the cause, and check again."
+            )
         if unallowed:
             messages.append(f"These guests must restart to migrate to another node: {_reasons(unallowed)}.")
             advice.append("Shut them down first." if absence.purpose is Purpose.REMOVAL else ALLOW_RESTART)
@@ -201,7 +206,8 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
         if absence.purpose is not Purpose.REBUILD:
             return None
         if here:
-            return warning("ha", stay, evidence, "To keep their guests, migrate them manually first.")
+            advice = "" if facts.is_only_node else "To keep their guests, migrate them manually first."
+            return warning("ha", stay, evidence, advice)
         if absence.guests is not Guests.STAY and not facts.credentials.ssh_key:
             message = "Without an SSH key, provd cannot put it into HA maintenance."
             return warning("ha", f"{name} has no HA services. {message}")
@@ -209,6 +215,10 @@ def ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
         return ok("ha", f"{name} has no HA services.", f"{everywhere} in the cluster")
     if absence.is_due:
         return waiting("ha", f"{name} still has {count}: {evidence}.", advice="Migrate them to other nodes.")
+    if facts.is_only_node:
+        advice = SHUT_DOWN if absence.purpose is Purpose.RESTART else "Shut their guests down first."
+        message = f"{name} runs {count}, and is the only node."
+        return blocked("ha", message, evidence, "" if absence.leaves else advice)
     if facts.fencing is Fencing.DISARMED:
         message = f"{name} runs {count}, but HA is disarmed, so it migrates nothing."
         return impossible("ha", message, evidence, "Run `ha-manager crm-command arm-ha`.")

@@ -15,6 +15,10 @@ WAIT_UNTIL_QUORATE = "Bring nodes back until `pvecm status` says Quorate: Yes."
 NO_QUORUM = "fencing"
 """The name of the check that a restart only has if it costs the quorum."""
 MORE_VOTES = "Add a vote: another node or a QDevice."
+REMOVE_QDEVICE = (
+    "run `pvecm qdevice remove` while all nodes are online. Two nodes then lose their quorum if either one "
+    "fails, and HA resets the other."
+)
 
 
 def maintenance(absence: Absence, facts: AbsenceFacts) -> Check | None:
@@ -86,11 +90,20 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
                 "quorum",
                 f"{name} is the only node of its cluster: a rebuild would destroy the cluster.",
                 votes,
-                "Let another node join first, or set the host's option `cluster` to `none`.",
+                reinstall_only_node(name),
             )
     why, advice = _loss(found, absence, facts, rest)
     return impossible(
         "quorum", f"The cluster would lose its quorum while {name} is away: {why}.", votes, advice
+    )
+
+
+def reinstall_only_node(name: str) -> str:
+    return (
+        "To reinstall the only node, back up its guests to another machine or disk, and run "
+        f"`provd host saved-settings {name} --take`. Switch it off, swap its system disk for a blank one, "
+        f"and run `provd host replace {name} --all-nodes-are-off`. Keep the old disk, and read "
+        "`provd manual replace-details` first."
     )
 
 
@@ -134,11 +147,20 @@ def _loss(found: Quorum, absence: Absence, facts: AbsenceFacts, rest: Cluster) -
     if found is Quorum.IN_MAINTENANCE:
         return in_maintenance(facts.others_off)
     if found is Quorum.MEMBERS_OFFLINE:
-        return f"{_are(rest.offline)} offline", f"Bring {listed(rest.offline)} back first."
+        return (
+            f"{_are(rest.offline)} offline",
+            f"Bring {listed(rest.offline)} back first, or replace a dead one.",
+        )
     if found is Quorum.QDEVICE_OFFLINE:
-        return "the QDevice is offline", "Bring the QDevice back, or remove it: `pvecm qdevice remove`."
+        return "the QDevice is offline", f"Bring the QDevice back, or {REMOVE_QDEVICE}"
     if found is Quorum.LAST_MEMBER:
-        return "it is the only node", "Let another node join first."
+        advice = "Let another node join first."
+        if absence.purpose is Purpose.REMOVAL:
+            advice += (
+                f" `provd host remove {facts.name} --cluster keep` removes it from provd only, with its "
+                "saved settings."
+            )
+        return "it is the only node", advice
     if not absence.leaves:
         return "the others have too few votes", MORE_VOTES
     if absence.keep_entry:
@@ -191,14 +213,12 @@ def qdevice(absence: Absence, facts: AbsenceFacts) -> Check | None:
         if votes is None or not votes.qdevice:
             return None
         message = f"The cluster has a QDevice that {survey.asked} does not report, so its votes are unknown."
-        return impossible(
-            "qdevice", message, advice="Start corosync-qdevice there, or run `pvecm qdevice remove`."
-        )
+        return impossible("qdevice", message, advice=f"Start corosync-qdevice there, or {REMOVE_QDEVICE}")
     share = f"{cluster.qdevice_votes} of {cluster.expected_votes} votes"
     if absence.purpose is Purpose.REMOVAL and facts.is_online:
         # Proxmox VE can only remove it while all members are online.
         message = f"The QDevice is set up for a cluster with {facts.name}."
-        return blocked("qdevice", message, share, "Run `pvecm qdevice remove` first.")
+        return blocked("qdevice", message, share, f"First {REMOVE_QDEVICE}")
     if not cluster.qdevice_online:
         return blocked(
             "qdevice", "The QDevice is not connected.", share, "Start corosync-qnetd on its server."

@@ -6,6 +6,7 @@ too, unless files have its token and key.
 """
 
 from contextlib import suppress
+from functools import partial
 from ipaddress import ip_address
 
 from attrs import evolve, frozen
@@ -18,7 +19,7 @@ from provd.domain.errors import ConfigError, StoreError
 from provd.domain.hosts import Host, HostId, IPAddress
 from provd.domain.lifecycle import State
 from provd.domain.text.secrets import Secret
-from provd.store.cluster import accounts, created_cluster, own_access
+from provd.store.cluster import accounts, created_cluster, member_machines, own_access
 from provd.store.cluster.created_cluster import CreatedCluster
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, Store
@@ -124,10 +125,14 @@ class ClusterAccess:
         return self.section.existing_node is not None
 
     def joins(self, host: Host, db: Db | None = None) -> bool:
-        """Whether `host` is to be a member of the cluster. A transaction passes its `db`."""
+        """Whether `host` is or is to be a member of the cluster. A transaction passes its `db`."""
         created = self.created if db is None else created_cluster.get(db)
         clustered = self._config.proxmox.existing_node is not None or created is not None
-        return clustered and not self._server_types.is_standalone(host)
+        if not clustered or not self._server_types.is_standalone(host):
+            return clustered
+        # Options describe the next installation. They do not take a node out of its cluster.
+        is_member = partial(member_machines.is_member, host=host)
+        return self._store.read(is_member) if db is None else is_member(db)
 
     def can_log_in(self, host: Host) -> bool:
         """Whether the host is a ready member, and provd has an SSH key for the cluster."""

@@ -145,7 +145,8 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
             "quorum",
             lost,
             votes,
-            "Bring its other nodes back. Use `pvecm expected` only if nodes are gone for good.",
+            "Bring its other nodes back. Use `pvecm expected` only if they are off and stay off: HA may then "
+            "start their guests, and a guest that runs twice destroys its shared disks.",
         )
     elif len(cluster.nodes) == 1:
         yield warning(
@@ -159,7 +160,11 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
             "quorum",
             "Quorum holds with no votes to spare.",
             votes,
-            "Bring offline nodes back, or add another one.",
+            "Bring offline nodes back, or replace dead ones."
+            if cluster.offline
+            else "Add a vote: another node or a QDevice."
+            if not cluster.qdevice_votes
+            else "Check the QDevice.",
         )
     else:
         yield ok("quorum", f"Quorum holds with {spare} {'vote' if spare == 1 else 'votes'} to spare.", votes)
@@ -213,7 +218,8 @@ def judge_certificates(survey: Survey, now: datetime) -> Iterator[Check]:
         yield warning(
             "certificates",
             f"The certificate of {each.node} {expires} on {each.not_after:%Y-%m-%d}.",
-            advice=f"On {each.node}, run `pvecm updatecerts --force` or renew it with ACME.",
+            advice=f"On {each.node}, run `pvecm updatecerts --force` and `systemctl restart pveproxy`. "
+            "If it is from ACME or your own, renew it that way.",
         )
 
 

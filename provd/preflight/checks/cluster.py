@@ -3,6 +3,7 @@
 from datetime import timedelta
 
 from provd.absence.facts import AUDITOR
+from provd.absence.quorum import reinstall_only_node
 from provd.cluster.status.health import EXPIRES_SOON
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import FIELDS, Survey
@@ -16,7 +17,7 @@ def reached(facts: Facts) -> Check:
             return impossible(
                 "cluster",
                 f"{facts.name} is in the cluster, but is configured as a standalone host.",
-                advice=f"Remove it from there first: `provd host remove {facts.name} --cluster remove`.",
+                advice=_standalone_advice(facts),
             )
         case None if facts.new_cluster:
             return ok("cluster", f"{facts.name} will be in the new cluster {facts.new_cluster}.")
@@ -53,6 +54,21 @@ def reached(facts: Facts) -> Check:
             "Make the API of another node reachable (port 8006).",
         )
     return ok("cluster", f"The cluster {survey.cluster.name} responds.", evidence)
+
+
+def _standalone_advice(facts: Facts) -> str:
+    keep = (
+        "To keep it in the cluster, run `provd export hosts.yaml`, remove its option `cluster` or give it "
+        "the `product` pve there, and run `provd apply hosts.yaml`."
+    )
+    if facts.lookup.is_only_node(facts.name):
+        return f"{keep} {reinstall_only_node(facts.name)}"
+    if facts.lookup.node(facts.name) is None:
+        return keep
+    return (
+        f"{keep} To take it out, run `provd host remove {facts.name} --cluster remove`, which deletes its "
+        "saved settings, and register it again."
+    )
 
 
 def credentials(facts: Facts) -> Check | None:

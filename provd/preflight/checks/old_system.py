@@ -38,8 +38,8 @@ def stranger(facts: Facts) -> Check | None:
         "unknown system",
         f"{facts.name} runs a Proxmox system that provd does not know. It would be erased with its guests.",
         f"its web interface answers at {facts.stranger}",
-        "To keep it, remove this host, and run `provd cluster connect` with its address. To erase it, "
-        "migrate its guests away, and override this check.",
+        "To keep it, remove this host. If provd has no cluster yet, run `provd cluster connect` with its "
+        "address. To erase it, back up its guests to another machine, and override this check.",
     )
 
 

@@ -1,10 +1,11 @@
 """Whether provd can connect the new system to the QDevice. The gate checks that it votes meanwhile."""
 
+from provd.absence.quorum import REMOVE_QDEVICE
 from provd.domain.checks import Check, blocked, ok, warning
 from provd.domain.cluster.untested import Untested
 from provd.preflight.facts import Facts
 
-SET_UP_AGAIN = "run `pvecm qdevice remove` on a node first, and `pvecm qdevice setup` afterwards"
+SET_UP_AGAIN = "run `pvecm qdevice remove` on a node first, and `pvecm qdevice setup ADDRESS` afterwards"
 
 
 def has_qdevice(facts: Facts) -> bool:
@@ -22,7 +23,7 @@ def qdevice(facts: Facts) -> Check | None:
         return blocked("qdevice", message, votes, f"Run `provd cluster connect`, or {SET_UP_AGAIN}.")
     if facts.member is None and facts.restoration.plan is None and len(cluster.nodes) % 2 == 0:
         message = f"With {facts.name}, the cluster has an odd number of nodes and needs no QDevice."
-        return blocked("qdevice", message, votes, "Run `pvecm qdevice remove` on a node first.")
+        return blocked("qdevice", message, votes, f"First {REMOVE_QDEVICE}")
     message = (
         f"The QDevice must stay online until {facts.name} has joined. provd then connects the host to it."
     )

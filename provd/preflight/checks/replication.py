@@ -18,7 +18,8 @@ def replication(facts: Facts) -> Check | None:
             "replication",
             f"provd needs its SSH key to suspend the replication jobs of {facts.name}.",
             evidence,
-            "Run `provd cluster connect`, or remove the jobs first with `pvesr delete JOBID`.",
+            "Run `provd cluster connect`, or remove the jobs first with `pvesr delete JOBID`, "
+            "which also deletes their replicas.",
         )
     guests = listed([str(vmid) for vmid in sorted({job.guest for job in jobs})])
     return facts.untested(

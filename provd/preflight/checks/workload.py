@@ -16,6 +16,8 @@ def own_guest(facts: Facts) -> Check | None:
     if facts.drains and moving is not None and not moving.blocks:
         return warning("provd", f"{facts.own_guest}. It migrates to another node first.")
     advice = "Migrate that guest yourself, or resolve the check `guests`." if facts.drain else MOVE_FIRST
+    if facts.is_only_node:
+        advice = "Move provd to another machine first: see `provd manual recovery`."
     return impossible("provd", f"{facts.own_guest}.", advice=advice)
 
 

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 
 from attrs import evolve
 
+from provd.absence.quorum import reinstall_only_node
 from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Cluster, Node, Survey
@@ -35,6 +36,9 @@ _RUNNING_MEMBER = frozenset({"disks", "settings"})
 def old_system(facts: ReplacementFacts) -> Check | None:
     if facts.last_node is not None and not facts.declared_off and not facts.life.answers:
         return None  # The check `last node` asks for the word.
+    if facts.newcomer.lookup.is_only_node(facts.name):
+        message = f"{facts.name} is online in the cluster."
+        return impossible(OLD_SYSTEM, message, advice=reinstall_only_node(facts.name))
     is_off, is_other = facts.declared_off, facts.candidate is not None
     return is_dead(facts.name, facts.member, facts.life, declared_off=is_off, other_machine=is_other)
 
@@ -65,6 +69,8 @@ def is_dead(
 
 
 def access(facts: ReplacementFacts) -> Check | None:
+    if facts.newcomer.still_member:
+        return None  # The check `cluster` names the option that is in the way.
     if facts.survey is None:
         return impossible("member", f"{facts.name} is not in a cluster.", advice="Rebuild it instead.")
     if facts.cluster is None and facts.last_node is None:
@@ -138,7 +144,7 @@ def new_key(facts: ReplacementFacts) -> Check | None:
             "corosync key",
             "A new corosync key keeps the old system out of the cluster, but it can still ask the QDevice "
             "for its vote.",
-            advice="Erase its system disk before it is connected to the network again.",
+            advice="Keep its system disk off the network. Erase it once all guests are back.",
         )
     return ok("corosync key", "All nodes get a new corosync key, so that the old system stays out.")
 
