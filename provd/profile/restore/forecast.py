@@ -12,7 +12,7 @@ from provd.domain.installation.network import Management, interfaces_file
 from provd.domain.installation.profile import Repositories
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
-from provd.profile.restore import accounts, interfaces, inventory, mounts, network, paths, software
+from provd.profile.restore import accounts, covered, interfaces, inventory, mounts, network, paths, software
 from provd.profile.restore.apt.packages import PINNED_KERNEL, Course
 from provd.profile.restore.archive import is_below, parents
 from provd.profile.restore.inventory import Fate, Thing
@@ -199,8 +199,11 @@ def _by_directory(files: Mapping[str, Thing]) -> Mapping[str, Thing]:
 
 def _files(plan: Plan, release: str, found: Forecast) -> None:
     old, files = plan.old, inventory.files(plan, release)
-    by_path = ((f"/{path}", thing) for path, thing in sorted(_by_directory(files).items()))
-    _things(found, [*by_path, *inventory.volumes(plan), *inventory.covered(plan)])
+    hidden = covered.sizes(old)
+    visible = _by_directory({path: thing for path, thing in files.items() if path not in hidden})
+    by_path = [(f"/{path}", thing) for path, thing in sorted(visible.items())]
+    by_path += [(f"/{covered.on_disk(path)}", files[path]) for path in hidden]
+    _things(found, [*by_path, *inventory.volumes(plan)])
     found.unarchived.update(inventory.unarchived(files))
     obstacles = {path: plan.obstacle(path, release) for path in sorted(plan.topics)}
     _add(

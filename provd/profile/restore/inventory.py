@@ -9,7 +9,7 @@ from enum import StrEnum
 
 from attrs import evolve, frozen
 
-from provd.profile.restore import mounts, paths
+from provd.profile.restore import covered, mounts, paths
 from provd.profile.restore.apt.packages import PINNED_KERNEL
 from provd.profile.restore.archive import is_below
 from provd.profile.restore.paths import Topic
@@ -112,6 +112,7 @@ def files(plan: Plan, release: str) -> Mapping[str, Thing]:
         or one.kind in (Kind.ORPHANED, Kind.MODIFIED)
         or not (one.kind is Kind.PACKAGED or path in packaged)
     }
+    found.update(_covered(plan))
     room = plan.archive_room
     for path in _in_order_of_worth(found):
         if room and found[path].size <= room:
@@ -141,7 +142,13 @@ def to_archive(plan: Plan) -> Selection:
 def _in_order_of_worth(found: Mapping[str, Thing]) -> Sequence[str]:
     def rank(path: str) -> tuple[bool, bool, bool, int, str]:
         one = found[path]
-        return one.is_usual, path.startswith("var/log/"), one.title in (DATA, MOUNTED), one.size, path
+        return (
+            one.is_usual,
+            path.startswith("var/log/"),
+            one.title in (DATA, MOUNTED, COVERED),
+            one.size,
+            path,
+        )
 
     return sorted((path for path, one in found.items() if one.fate is Fate.ARCHIVE), key=rank)
 
@@ -222,11 +229,11 @@ def _volume(plan: Plan, place: str, name: str) -> Thing | None:
     return _REPLICA if volume[1] in plan.old.names("replicas") else _UNUSED
 
 
-def covered(plan: Plan) -> Iterator[tuple[str, Thing]]:
-    """The files beneath mount points. The archive cannot reach them."""
-    for path, size in plan.old.sizes("covered").items():
-        is_cache = not size or _place(f"{path}/") in (_CACHE, _OWN)
-        yield f"/{path}/", evolve(_CACHE if is_cache else Thing(COVERED, Fate.LOST), size=size)
+def _covered(plan: Plan) -> Iterator[tuple[str, Thing]]:
+    for path, size in covered.sizes(plan.old).items():
+        place = _place(covered.on_disk(path))
+        is_cache = not size or place == _CACHE or (place == _OWN and size < LARGE)
+        yield path, evolve(_CACHE if is_cache else Thing(COVERED, Fate.ARCHIVE), size=size)
 
 
 def _place(path: str) -> Thing | None:

@@ -9,7 +9,7 @@ from attrs import frozen
 
 from provd.domain.errors import ProfileFailed
 from provd.domain.text.untrusted_json import one_line
-from provd.profile.restore import mounts, paths, transfer
+from provd.profile.restore import covered, mounts, paths, transfer
 from provd.profile.restore.archive import Files, is_below, parents
 from provd.profile.restore.paths import Topic
 from provd.profile.restore.settings import Settings
@@ -19,7 +19,7 @@ LARGE = 64 << 20
 """Such a file is in no sum, so that it does not keep its whole directory out of the archive."""
 
 _SCRIPT = f"large={LARGE}\n" + files(__package__).joinpath("stock.sh").read_text()
-_COVERED = files(__package__).joinpath("covered.sh").read_text()
+_COVERED = f"large={LARGE}\n" + files(__package__).joinpath("covered.sh").read_text()
 _RECORD = re.compile(r"([fldstopmx]) ([0-9]{1,20}) ([0-9]{1,10}) (\S+) (.+)", re.DOTALL)
 _NO_DISK = ("proc", "sys", "dev", "run", "etc/pve")
 COPIES = "var/lib/provd-copies"
@@ -91,7 +91,8 @@ def apart_from_trees(system: Settings) -> Sequence[str]:
     """The mount points and large files in summed directories. The sums leave them out."""
     found = stock(system)
     large = (path for path, one in found.items() if one.kind is not Kind.TREE and one.size >= LARGE)
-    return [
+    hidden = [path for path in covered.sizes(system) if not path.endswith("/")]
+    return hidden + [
         path
         for path in (*mount_points(system), *large)
         if any(f"{parent}/" in found for parent in parents(path))

@@ -20,6 +20,7 @@ from provd.domain.hosts import Host
 from provd.domain.operations import Operation
 from provd.domain.text import wording
 from provd.domain.text.untrusted_json import one_line
+from provd.profile.restore import covered
 from provd.profile.restore.archive import Entry, encode, members, parents, unreadable
 from provd.profile.restore.inventory import Selection
 from provd.profile.restore.stock import find_patterns
@@ -45,6 +46,7 @@ SILENT_SECONDS = 300.0
 PROGRESS_SECONDS = 30.0
 
 _SEND = PACK + resources(__package__).joinpath("send.sh").read_text()
+_UNCOVER = resources(__package__).joinpath("uncover.sh").read_text()
 
 Report = Callable[[Event, str, Level], Awaitable[None]]
 
@@ -92,6 +94,8 @@ class Archives:
         """
         chosen = _Chosen(room, frozenset(path.rstrip("/") for path in wanted.promised))
         command = shell(_SEND, "\n".join(find_patterns(apart)))
+        if covering := covered.mount_points(wanted.promised):
+            command = f"unshare --mount --propagation private {shell(_UNCOVER, command, *covering)}"
         paths = encode("\0".join([*wanted.promised, *wanted.usual]))
         async with self._writing:
             with archives.open_archives(self.path) as store:
@@ -152,7 +156,7 @@ class Archives:
 
 
 def outgrown(paths: Iterable[str], room: int) -> ProfileFailed:
-    names = wording.listed([one_line(f"/{path}") for path in sorted(paths)])
+    names = wording.listed([one_line(f"/{covered.on_disk(path)}") for path in sorted(paths)])
     return ProfileFailed(f"since the checks, {names} no longer fits into the archive of {wording.size(room)}")
 
 

@@ -183,6 +183,17 @@ async def test_it_is_said_if_provd_cannot_look_beneath_a_mount(old):
     assert any("could not look there" in title for title in names((await old.forecast()).lost))
 
 
+async def test_files_beneath_a_mount_are_archived_as_far_as_they_fit(old):
+    old.program("findmnt", "echo /mnt/nas nas:/export")
+    old.program("unshare", f"printf '%s\\0' '900 mnt/nas' '{stock.LARGE} mnt/nas//dump/vm.vma' '0 mnt/usb'")
+    found, plan = await old.forecast(archive_room=1 << 20), await old.plan(archive_room=1 << 20)
+    assert names(found.archived)[inventory.COVERED] == ("/mnt/nas/",)
+    assert names(found.lost)[f"{inventory.COVERED}, {NO_ROOM}"] == ("/mnt/nas/dump/vm.vma",)
+    wanted, tree = inventory.to_archive(plan), "run/provd-hidden/mnt/nas.hidden/"
+    assert tree in wanted.promised
+    assert stock.apart_from_trees(plan.old) == [*wanted.unarchived] == [f"{tree}dump/vm.vma"]
+
+
 def builder(paths):
     return "".join(f'install -D /dev/null "$PROVD_ROOT/{path}"\n' for path in paths)
 

@@ -3,6 +3,7 @@
 import os
 import random
 import socket
+import subprocess
 from datetime import timedelta
 from types import SimpleNamespace
 
@@ -10,10 +11,13 @@ import pytest
 import trio
 from attrs import evolve
 
+from provd.cluster.ssh.shell import shell
 from provd.domain.errors import ProfileFailed, StoreError
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
+from provd.profile.restore import covered, stock, transfer
 from provd.profile.restore.inventory import Selection
+from provd.profile.restore.settings import Settings
 from provd.profile.restore.spool import CHUNK
 from provd.profile.saved import archives as module
 from provd.profile.saved.upkeep import Upkeep
@@ -71,6 +75,37 @@ async def test_a_tree_ends_only_at_the_mount_points(member):
     taken = await member.take("srv/", "srv/own/", apart=["srv/a* [b]", "srv/own"])
     assert sorted(await member.entries(taken)) == ["srv", "srv/a", "srv/a/file", "srv/own", "srv/own/file"]
     assert taken.files == 2
+
+
+def can_mount():
+    return subprocess.run(["unshare", "--mount", "true"], capture_output=True, check=False).returncode == 0
+
+
+@pytest.mark.skipif(not can_mount(), reason="needs root for a mount namespace")
+async def test_files_beneath_a_mount_are_archived_beside_those_on_it(member, monkeypatch):
+    for name in ("mnt/my %nas/notes", "mnt/my %nas/dump/large", "sys/kernel", "run/lock", "tmp/file"):
+        member.put(name, b"beneath")
+    os.truncate(member.root / "mnt/my %nas/dump/large", stock.LARGE)
+
+    def mounted(command):
+        script = 'mount -t tmpfs nas "$1/$2" && echo on >"$1/$2/notes" && PROVD_ROOT="$1" sh -c "$3"'
+        return f"unshare --mount {shell(script, str(member.root), 'mnt/my %nas', command)}"
+
+    async def run(command, stdin=b""):
+        async with member.sshd.connect() as session:
+            return await session.run(mounted(command), stdin)
+
+    system = Settings(await transfer.read_facts(run, stock._COVERED, "20", "mnt/my %nas"))
+    tree = "run/provd-hidden/mnt/my %nas.hidden/"
+    assert covered.sizes(system) == {tree: 7, f"{tree}dump/large": stock.LARGE}
+
+    member.prefix, open_stream = "", module.open_stream
+    monkeypatch.setattr(module, "open_stream", lambda way, text, data: open_stream(way, mounted(text), data))
+    taken = await member.take(tree, "mnt/my %nas/", apart=stock.apart_from_trees(system))
+    found = {path: one.content for path, one in (await member.entries(taken)).items() if not one.is_directory}
+    assert found == {f"{tree}notes": b"beneath", "mnt/my %nas/notes": b"on\n"}
+    with pytest.raises(ProfileFailed, match="mount"):
+        await member.take("run/provd-hidden/mnt/gone.hidden/")
 
 
 async def test_trees_and_single_files_are_archived(member, monkeypatch):
