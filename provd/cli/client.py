@@ -228,7 +228,9 @@ def problem_of(status: int, content_type: str, body: bytes) -> click.ClickExcept
         return NotAccepted("The login is invalid or has expired. Run `provd login URL`, or set PROVD_TOKEN")
     if status in INVALID:
         return WrongUse(detail, document.get("errors", ()), document.get("field"))
-    return Unanswered(detail, document["field"]) if "field" in document else Failed(detail)
+    if "field" in document:
+        return Unanswered(detail, document["field"], capitalized(document.get("cause", detail)))
+    return Failed(detail)
 
 
 def _target(path: str, query: dict[str, object]) -> str:

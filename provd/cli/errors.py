@@ -19,8 +19,9 @@ class Failed(click.ClickException):
 class Unanswered(Failed):
     """provd needs one more field in the request."""
 
-    def __init__(self, message: str, field: str) -> None:
+    def __init__(self, message: str, field: str, cause: str) -> None:
         super().__init__(message)
+        self.cause = cause
         self.field = field
 
 

@@ -47,7 +47,7 @@ def apply(client: Client, file: IO[bytes], dry_run: bool, yes: bool, output: str
         if not exc.errors:
             raise
         errors = [(tuple(one["path"]), one["detail"]) for one in exc.errors]
-        raise ConfigError(document.explain(errors)) from exc
+        raise ConfigError(document.explain(errors, HostsFile)) from exc
     if output == "json":
         print_json(plan)
     else:

@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import IO, TypeVar
 
 import yaml
-from attrs import frozen
+from attrs import fields, frozen
 
 from provd.config import yaml_syntax
 from provd.config.yaml_types import Unquoted, typed
@@ -146,7 +146,7 @@ class Document:
         try:
             result = input_parser.parse(kind, typed(self.values, kind), PARSER)
         except InputErrors as exc:
-            raise ConfigError(self.explain(exc.found)) from exc
+            raise ConfigError(self.explain(exc.found, kind)) from exc
         if self.problems:
             raise ConfigError(self.explain())
         return result
@@ -157,13 +157,13 @@ class Document:
             raise ConfigError(self.explain())
         return typed(self.values, kind)
 
-    def locate(self, path: KeyPath, reason: str) -> Problem:
-        if path in self.anchored and reason.startswith(input_parser.UNKNOWN_KEY):
+    def locate(self, path: KeyPath, reason: str, kind: type | None) -> Problem:
+        if path in self.anchored and kind and path[0] not in map(input_parser.key_of, fields(kind)):
             reason += f". If it only holds an anchor, begin its name with {EXTENSION}"
         return Problem(self.line(path), path, reason)
 
-    def explain(self, errors: Iterable[tuple[KeyPath, str]] = ()) -> str:
-        """The problems of the file and these errors in its values, each with its line."""
-        problems = {*self.problems, *(self.locate(path, reason) for path, reason in errors)}
+    def explain(self, errors: Iterable[tuple[KeyPath, str]] = (), kind: type | None = None) -> str:
+        """The problems of the file and these errors in its values as a `kind`, each with its line."""
+        problems = {*self.problems, *(self.locate(path, reason, kind) for path, reason in errors)}
         ordered = sorted(problems, key=lambda problem: (problem.line, str(problem.path)))
         return "\n".join(problem.show(self.source) for problem in ordered)

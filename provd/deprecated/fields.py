@@ -50,7 +50,7 @@ def _texts(check: View) -> View:
 
 def _readiness_state(check: View) -> str:
     if check["result"] == Result.OK:
-        return "off" if check["message"].startswith("Not used") else "ok"
+        return "ok" if check["used"] else "off"
     return (
         "problem" if check["result"] == Result.BLOCKED and check["name"] not in _MISSING_AT_FIRST else "todo"
     )

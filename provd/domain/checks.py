@@ -41,6 +41,8 @@ class Check:
     """The page of the dashboard on which to follow the advice."""
     routine: bool = False
     """A note that only repeats what the operator has asked for. A confirmation folds it."""
+    is_used: bool = True
+    """False: it is about a feature that is off."""
 
     @property
     def blocks(self) -> bool:
@@ -55,6 +57,10 @@ class Check:
 
 def ok(name: str, message: str, evidence: str = "") -> Check:
     return Check(name, Result.OK, message, evidence)
+
+
+def not_used(name: str, reason: str) -> Check:
+    return Check(name, Result.OK, f"Not used: {reason}", is_used=False)
 
 
 def warning(name: str, message: str, evidence: str = "", advice: str = "") -> Check:

@@ -89,10 +89,13 @@ class Conflict(Refused):
 
 
 class NeedsAnswer(Conflict):
-    """The same request can succeed with `field`, for which a dialog or command asks."""
+    """The same request can succeed with `field`, for which a dialog or command asks.
 
-    def __init__(self, message: str, field: str) -> None:
-        super().__init__(message)
+    `advice` says how to pass it. Whoever asks shows only `cause`.
+    """
+
+    def __init__(self, cause: str, field: str, advice: Iterable[str] = ()) -> None:
+        super().__init__(cause, advice=advice)
         self.field = field
 
 

@@ -30,7 +30,7 @@ def dismiss(change: Change, host_id: HostId, step: str, by: str) -> None:
         raise NotFound(
             f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(found) or 'none'}"
         )
-    leftovers.resolve(change.db, host_id, step)
+    leftovers.dismiss(change.db, host_id, step)
     unpin_if_restored(change.db, host_id)
     message = f"{by} dismissed an unfinished step: {found[step]}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))

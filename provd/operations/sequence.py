@@ -77,7 +77,8 @@ class Sequencer:
             if step.undo is not None and (problem := await _undo(context, step, step.undo)):
                 left.append(problem)
         owed = context.fleet.store.read(lambda db: leftovers.of(db, context.host_id))
-        left += [one.message for one in owed if not one.message.endswith(_failure(reason.cause))]
+        said = context.fleet.store.read(lambda db: _step_in_cause(db, operation, outcome))
+        left += [one.message for one in owed if one.step != said]
         advice = [RETRY] if can_retry(context) else []
         reason = evolve(reason, evidence=[*reason.evidence, *left], advice=[*reason.advice, *advice])
         return KINDS[operation.kind].explain(context, reason)
@@ -164,7 +165,8 @@ def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change:
     if outcome is Outcome.DONE:
         leftovers.resolve(db, context.host_id, step.name)
     else:
-        leftovers.put_failure(db, context.host_id, step.name, f"“{step.title}” {_failure(detail)}")
+        failure = f"“{step.title}” failed: {detail.rstrip('.')}."
+        leftovers.put_failure(db, context.host_id, step.name, failure, operation.id)
     if step.commits is not None:
         operations.decide(db, operation, Outcome.DONE, step.commits)
         departures.release_lock(db, operation.id)
@@ -188,5 +190,9 @@ async def _undo(context: Context, step: Step, undo: Undo) -> str | None:
     return left
 
 
-def _failure(detail: str) -> str:
-    return f"failed: {detail.rstrip('.')}."
+def _step_in_cause(db: Db, operation: Operation, outcome: Outcome) -> str | None:
+    """The only incomplete step. Its error is the cause of the failure, so its leftover would repeat that."""
+    failed = [row.name for row in steps.not_done(db, operation.id)]
+    if outcome is Outcome.FAILED and len(failed) == 1 and failed[0] in leftovers.failed_in(db, operation.id):
+        return failed[0]
+    return None

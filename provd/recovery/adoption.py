@@ -57,9 +57,9 @@ class Adoption:
             store.check()
             if not replace and (own := list(self._own_state(store.read(hosts.hostnames)))):
                 raise NeedsAnswer(
-                    f"this provd has {listed(own)}, which the copy would replace. To agree, pass --replace, "
-                    "or replace in the API",
+                    f"this provd has {listed(own)}, which the copy would replace.",
                     "replace",
+                    ["To agree, pass --replace, or replace in the API"],
                 )
             access = ClusterAccess(
                 present.config, present.server_types, present.access.from_files, store, seal

@@ -22,7 +22,7 @@ from provd.recovery.contents import Contents
 from provd.recovery.copy_file import file_name, owner_of
 from provd.recovery.key import CopyKey
 from provd.recovery.lockout import MESSAGE, Lockout
-from provd.recovery.survival import OFFLINE, overdue
+from provd.recovery.survival import overdue
 from provd.store.cluster import node_readings
 from provd.store.database import now
 from provd.store.host_changes import Change, Fleet
@@ -88,7 +88,7 @@ class Copies:
         members, guest = self.members, self.connection.own_guest.last
         readings = self.fleet.store.read_cached(node_readings.everyone)
         away = {name for name, one in readings.items() if one.contact in (Contact.OFFLINE, Contact.SILENT)}
-        found = [evolve(one, problem=OFFLINE) if one.name.lower() in away else one for one in found]
+        found = [one.offline() if one.name.lower() in away else one for one in found]
         return [
             evolve(one, is_elsewhere=False) if guest is not None and guest.node == one.name else one
             for one in found
@@ -223,7 +223,7 @@ class Copies:
             reachable = [one.name for one in wanted.values() if one.name in online or one.kind != Kind.NODE]
             if only_missed and not reachable:
                 return
-            at, problems = self._next_time(), dict.fromkeys(wanted.keys() - reachable, OFFLINE)
+            at, problems = self._next_time(), dict[str, str]()
             await self.fleet.store.write(lambda db: recovery.update(db, named_at=at))
             try:
                 problems |= await self._distribute(key, at, reachable, elsewhere) if reachable else {}
@@ -232,14 +232,15 @@ class Copies:
 
             def save(change: Change) -> None:
                 for name, one in wanted.items():
-                    if name in problems:
-                        recovery.put_place(change.db, evolve(one, problem=problems[name]))
-                    else:
-                        one = evolve(one, taken_at=change.at, problem="", is_elsewhere=name in elsewhere)
-                        recovery.put_place(change.db, one)
+                    one = evolve(one, problem=problems.get(name, ""), is_offline=False)
+                    if name not in reachable:
+                        one = one.offline()
+                    elif name not in problems:
+                        one = evolve(one, taken_at=change.at, is_elsewhere=name in elsewhere)
+                    recovery.put_place(change.db, one)
                 if not only_missed:
                     recovery.update(change.db, tried_at=change.at, mark=mark)
-                _report(change, wanted, problems)
+                _report(change, {name: wanted[name] for name in reachable}, problems)
 
             await self.fleet.change(save)
 
@@ -317,6 +318,6 @@ def _report(change: Change, before: Mapping[str, Place], problems: Mapping[str, 
         message = f"saved and verified a copy of provd on {listed(done)}"
         change.note(NewActivity(event=Event.RECOVERY_COPIED, message=message))
     for name, problem in problems.items():
-        if problem != OFFLINE and before[name].problem in ("", OFFLINE):
+        if not before[name].has_failed:
             message = f"no copy of provd was saved on {name}: {problem}"
             change.note(NewActivity(event=Event.RECOVERY_NOT_COPIED, message=message, level=Level.WARNING))

@@ -22,8 +22,6 @@ from provd.store.cluster.members import RememberedMember
 from provd.store.database import now
 from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME
 
-A_FILE = "a file"
-
 
 @frozen(kw_only=True)
 class RestoreRequest:
@@ -48,11 +46,16 @@ class Restored:
 @frozen(kw_only=True)
 class _Found:
     file: Path
-    source: str = A_FILE
+    node: str = ""
+    """Empty: the owner has uploaded it."""
     skipped: list[str] = field(factory=list)
     cluster: str = ""
     """The one that provd has reached."""
     contact: RememberedMember | None = None
+
+    @property
+    def source(self) -> str:
+        return self.node or "a file"
 
 
 @define(eq=False)
@@ -121,14 +124,14 @@ class Restorer:
                         return _Found(file=upload, cluster=name, contact=contact)
                     open_node, names = await borrow_access(login, key, self.contents.config.ssh)
                     node, skipped = await fetch_newest(open_node, names, key, target)
-                    return _Found(file=target, source=node, skipped=skipped, cluster=name, contact=contact)
+                    return _Found(file=target, node=node, skipped=skipped, cluster=name, contact=contact)
         if request.uploaded:
             return _Found(file=upload, cluster=self.contents.cluster_name)
         if not access.exists or access.credentials.key is None:
             raise Conflict("provd has no access to a cluster. Give the address of a node, or a file")
         await self.copies.connection.member()  # It learns the other members.
         node, skipped = await fetch_newest(self.copies.admin.open_node, self.copies.members, key, target)
-        return _Found(file=target, source=node, skipped=skipped, cluster=self.contents.cluster_name)
+        return _Found(file=target, node=node, skipped=skipped, cluster=self.contents.cluster_name)
 
     async def _unpack(self, found: _Found, key: CopyKey, directory: Path, by: str) -> Adoption:
         await trio.Path(directory).mkdir(mode=0o700)
@@ -146,7 +149,7 @@ class Restorer:
             unpacked=directory,
             summary=summary,
             source=found.source,
-            is_from_file=found.source == A_FILE,
+            is_from_file=not found.node,
             skipped=found.skipped,
             contact=found.contact,
             at=now(),

@@ -38,9 +38,9 @@ class Search:
             if not login.status.quorate and await nodes.read_heads(login.root):
                 raise NeedsAnswer(
                     f"the node {login.root.node_name} has no quorum, so provd cannot connect. But it has "
-                    "copies of a former provd. To recover that one, give its recovery key: "
-                    f"`provd recovery restore {login.address}`",
+                    "copies of a former provd.",
                     FIELD,
+                    [f"To recover it, give its recovery key: `provd recovery restore {login.address}`"],
                 )
 
     async def look(self) -> None:

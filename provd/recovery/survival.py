@@ -7,7 +7,6 @@ from provd.domain.checks import Check, warning
 from provd.store.recovery.recovery import Kind, Place, State
 
 NAME = "Recovery"
-OFFLINE = "it is offline"
 TOO_OLD: Mapping[Kind, timedelta] = {
     Kind.NODE: timedelta(days=2),
     Kind.DIRECTORY: timedelta(days=2),
@@ -21,14 +20,14 @@ def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check |
     evidence = "; ".join(f"{one.name}: {one.problem}" for one in places if one.problem)
     if message := overdue(state, places, at):
         return warning(NAME, f"{message}.", evidence, "Run `provd recovery copy`, or download a copy.")
-    if not any(_is_fresh(one, at) and one.problem != OFFLINE for one in places):
+    if not any(_is_fresh(one, at) and not one.is_offline for one in places):
         return warning(
             NAME,
             f"{WOULD_NOT}: no other machine that is online has a copy.",
             evidence,
             "Name a directory on a NAS, or download a copy to another machine.",
         )
-    if failing := [one.name for one in places if one.problem not in ("", OFFLINE)]:
+    if failing := [one.name for one in places if one.has_failed]:
         message = f"The last copy of provd was not saved on {', '.join(failing)}."
         return warning(NAME, message, evidence, "Correct that, and run `provd recovery copy`.")
     return None

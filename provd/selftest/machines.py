@@ -60,6 +60,7 @@ class SelftestMachines:
         while True:
             await trio.sleep(WATCH_SECONDS)
             if how := ENDED.get(await self.state(record)):
+                await self.fleet.change(lambda change: selftests.set_ended(change.db, record.operation_id))
                 raise CannotInstall(f"The {record.machine} {how}.", advice=[LOOK_AT_NODE])
 
     async def state(self, record: SelftestRecord) -> str:

@@ -6,7 +6,6 @@ from importlib.resources import files
 from attrs import frozen
 
 from provd.cluster.ssh.shell import shell
-from provd.cluster.status.layout import UNREAD_POOL
 from provd.domain.activity import Event
 from provd.domain.installation.layout import Layout
 from provd.domain.installation.selftest import DATA_BYTES, Proof, Selftest, firmware_words
@@ -47,7 +46,7 @@ def unread(found: Installed) -> Iterator[str]:
         yield "the data disk"
     if found.firmware is None:
         yield "whether Secure Boot is on"
-    if found.layout is None or any(one.startswith(UNREAD_POOL) for one in found.layout.differences):
+    if found.layout is None or found.layout.is_raid_assumed:
         yield "the layout of the system's disks"
 
 

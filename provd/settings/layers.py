@@ -113,7 +113,7 @@ class Layers:
         try:
             config = self.config(stored)
         except InputErrors as exc:
-            raise ConfigError(self.document.explain(exc.found)) from exc
+            raise ConfigError(self.document.explain(exc.found, Config)) from exc
         if self.document.problems:
             raise ConfigError(self.document.explain())
         return config

@@ -5,8 +5,9 @@ A step saves a leftover before it changes anything, so that no crash can lose it
 
 from collections.abc import Iterable, Mapping
 
-from provd.domain.hosts import HostId
+from provd.domain.hosts import HostId, OperationId
 from provd.domain.steps import Leftover
+from provd.store.cluster import lags
 from provd.store.database import Db
 
 RETURN_GUESTS = "return_guests"
@@ -14,8 +15,11 @@ RESUME_REPLICATION = "resume_replication"
 START_AGAIN = "start_again"
 RETURN_TO_HA = "return_to_ha"
 ARM_HA = "arm_ha"
+START_GUESTS = "start_guests"
+MATCH_VERSIONS = "match_versions"
 
 _OWED = {
+    START_GUESTS: "These guests still have to start",
     START_AGAIN: "These guests were shut down for its restart",
     RETURN_TO_HA: "HA ignores these services",
 }
@@ -29,12 +33,27 @@ def put(db: Db, host_id: HostId, step: str, message: str) -> None:
     )
 
 
-def put_failure(db: Db, host_id: HostId, step: str, failure: str) -> None:
+def put_failure(
+    db: Db, host_id: HostId, step: str, failure: str, failed_in: OperationId | None = None
+) -> None:
     db.execute(
-        """INSERT INTO leftovers (host_id, step, failure) VALUES (?, ?, ?)
-           ON CONFLICT DO UPDATE SET failure = excluded.failure""",
-        (host_id, step, failure),
+        """INSERT INTO leftovers (host_id, step, failure, failed_in) VALUES (?, ?, ?, ?)
+           ON CONFLICT DO UPDATE SET failure = excluded.failure, failed_in = excluded.failed_in""",
+        (host_id, step, failure, failed_in),
     )
+
+
+def failed_in(db: Db, operation_id: OperationId) -> frozenset[str]:
+    """The steps whose leftovers have the error that they ended with in this operation."""
+    rows = db.execute("SELECT step FROM leftovers WHERE failed_in = ?", (operation_id,))
+    return frozenset(row["step"] for row in rows)
+
+
+def dismiss(db: Db, host_id: HostId, step: str) -> None:
+    """The owner accepts things as they are."""
+    if step == MATCH_VERSIONS:
+        lags.accept(db, host_id)
+    resolve(db, host_id, step)
 
 
 def resolve(db: Db, host_id: HostId, step: str) -> None:
@@ -104,7 +123,7 @@ def jobs(db: Db, host_id: HostId) -> list[str]:
 
 
 def owe_guests(db: Db, host_id: HostId, step: str, names: Iterable[str]) -> None:
-    """`step` is `START_AGAIN` with IDs, or `RETURN_TO_HA` with services."""
+    """`step` is `START_AGAIN` or `START_GUESTS` with IDs, or `RETURN_TO_HA` with services."""
     db.executemany(
         "INSERT OR IGNORE INTO owed_guests VALUES (?, ?, ?)", [(host_id, step, one) for one in names]
     )
@@ -112,8 +131,14 @@ def owe_guests(db: Db, host_id: HostId, step: str, names: Iterable[str]) -> None
         put(db, host_id, step, f"{_OWED[step]}: {owed}.")
 
 
+def owe_only(db: Db, host_id: HostId, step: str, vmids: Iterable[int]) -> None:
+    """These guests replace those that `step` had to start."""
+    resolve(db, host_id, step)
+    owe_guests(db, host_id, step, map(str, vmids))
+
+
 def owed_guests(db: Db, host_id: HostId, step: str) -> list[str]:
-    query = "SELECT name FROM owed_guests WHERE host_id = ? AND step = ? ORDER BY name"
+    query = "SELECT name FROM owed_guests WHERE host_id = ? AND step = ? ORDER BY CAST(name AS INT), name"
     return [row["name"] for row in db.execute(query, (host_id, step))]
 
 

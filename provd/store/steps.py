@@ -105,13 +105,3 @@ def last_planned(db: Db, host_id: HostId, name: str) -> OperationId | None:
         (host_id, name),
     ).fetchone()
     return OperationId(found) if found is not None else None
-
-
-def failures(db: Db, host_id: HostId, since: str) -> list[str]:
-    """Why steps have failed on a host, from the last operation that planned the step `since` on."""
-    rows = db.execute(
-        """SELECT steps.detail FROM steps JOIN operations ON id = operation_id
-            WHERE host_id = ? AND steps.outcome = 'failed' AND id >= ?""",
-        (host_id, last_planned(db, host_id, since) or 0),
-    )
-    return [row["detail"] for row in rows]

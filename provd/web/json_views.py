@@ -49,6 +49,8 @@ class NodeHealthView(TypedDict):
     needs_attention: bool
     online: bool | None
     """null: unknown."""
+    contact: Contact
+    """Whether the cluster or provd reaches it."""
     degraded: Sequence[str]
     """Its pools and RAIDs that have lost a disk."""
     pools_checked_at: Time | None
@@ -174,6 +176,7 @@ def health_view(report: NodeReport) -> NodeHealthView:
         "since": rfc3339(health.since) if health.since else None,
         "needs_attention": health.is_trouble,
         "online": None if reading.contact is Contact.UNKNOWN else reading.contact is Contact.ONLINE,
+        "contact": reading.contact,
         "degraded": reading.degraded,
         "pools_checked_at": rfc3339(reading.pools_at) if reading.pools_at else None,
         "pending_updates": report.pending_updates,

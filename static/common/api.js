@@ -1,8 +1,8 @@
 // Requests to the REST API. Errors are a Problem with a message for people.
 
 export class Problem extends Error {
-  constructor(status, detail, field = null, errors = []) {
-    super(detail);
+  constructor(status, detail, field = null, errors = [], cause = detail) {
+    super(detail, { cause });
     this.status = status;
     this.field = field;
     this.errors = errors;
@@ -35,7 +35,7 @@ export async function call(method, path, body, headers = {}) {
   const answer = parseJson(text);
   if (response.status === 401) throw new Problem(401, "You are signed out. Reload this page to sign in.");
   if (!response.ok) {
-    throw new Problem(response.status, answer?.detail || answer?.title || `provd answered ${response.status}.`, answer?.field, answer?.errors);
+    throw new Problem(response.status, answer?.detail || answer?.title || `provd answered ${response.status}.`, answer?.field, answer?.errors, answer?.cause);
   }
   return answer;
 }

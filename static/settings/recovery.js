@@ -68,7 +68,7 @@ wireForm("restore-form", async ({ recovery_key, file, replace }) => {
   } catch (problem) {
     if (problem.field === "replace") {
       byId("restore-consent").hidden = false;
-      problem.message = problem.message.split(" To agree")[0];
+      problem.message = problem.cause;
       // The key was right, so it need not be typed again after the form has cleared it.
       setTimeout(() => { byId("restore-key").value = recovery_key; });
     }

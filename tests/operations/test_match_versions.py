@@ -11,11 +11,9 @@ from operations.step_lab import context_on
 from preflight.test_checks import cluster
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, Incomplete, UpdateFailed
-from provd.domain.operations import Outcome
-from provd.domain.steps import StepRow
 from provd.operations.steps import set_up, versions
 from provd.operations.steps.lag import too_old_for
-from provd.store import steps
+from provd.store import leftovers
 from web.conftest import parts as parts
 
 MATCH = versions.MATCH_VERSIONS
@@ -91,15 +89,10 @@ async def test_a_lag_that_appears_later_keeps_machines_away_until_the_owner_acce
     reason = await too_old_for(context, guest)
     assert reason == "pve1 has pve-qemu-kvm 10.1.2-3 instead of 11.0.0-1"
     assert "older packages than pve2" in context.leftovers()[MATCH.name]
-
-    def fail(change):
-        steps.put(change.db, context.operation.id, [StepRow(name="return_guests", title="", phase="")])
-        steps.start_next(change.db, context.operation.id, change.at)
-        steps.end_current(change.db, context.operation.id, Outcome.FAILED, reason, change.at)
-
-    await context.fleet.change(fail)
     assert await too_old_for(context, guest) == reason
-    await context.resolve(MATCH.name)  # This is what a dismissal does.
+    await context.resolve(MATCH.name)  # A step that succeeds is no consent.
+    assert await too_old_for(context, guest) == reason
+    await context.fleet.change(lambda change: leftovers.dismiss(change.db, context.host_id, MATCH.name))
     assert await too_old_for(context, guest) == ""
     context.services.admin.versions.return_value = IMAGE | {"pve-qemu-kvm": "11.1.0-1"}
     assert "11.1.0-1" in await too_old_for(context, guest)

@@ -9,7 +9,7 @@ from provd.domain.checks import Result
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.pool_member import PoolMember
 from provd.domain.installation.boot_mode import BootMode
-from provd.domain.installation.layout import ENCRYPTED, Layout
+from provd.domain.installation.layout import Layout
 from provd.domain.machines.hardware import Disk
 from provd.preflight.checks.boot import boot
 from provd.preflight.checks.disks import disks
@@ -93,7 +93,7 @@ def test_an_emmc_cannot_get_the_system(name):
     ("facts", "words"),
     [
         (member(SYSTEM, SYSTEM, unhealthy=("/dev/nvme0n1",)), "out of use"),
-        (member(SYSTEM, obstacle=ENCRYPTED), "encrypted"),
+        (member(SYSTEM, obstacle="it is encrypted", is_encrypted=True), "encrypted"),
         (member(["encrypted data", *LVM_SYSTEM], filesystem="ext4"), "encrypted"),
     ],
 )

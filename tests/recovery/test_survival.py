@@ -6,10 +6,12 @@ from pathlib import Path
 import pytest
 
 from provd.recovery.directory import is_remote
-from provd.recovery.survival import OFFLINE, check_copies
+from provd.recovery.survival import check_copies
 from provd.store.database import now, open_store
 from provd.store.recovery import recovery
 from provd.store.recovery.recovery import Kind, Place
+
+OFFLINE = "any words for a node that is off"
 
 
 @pytest.mark.parametrize(
@@ -28,7 +30,14 @@ def test_only_a_recent_copy_on_another_machine_counts(tmp_path, kind, days, is_e
     with open_store(tmp_path / "provd.db") as store:
         state = store.read(recovery.state)
     at = now() - timedelta(days=days)
-    place = Place(name="one", kind=kind, taken_at=at, is_elsewhere=is_elsewhere, problem=problem)
+    place = Place(
+        name="one",
+        kind=kind,
+        taken_at=at,
+        is_elsewhere=is_elsewhere,
+        problem=problem,
+        is_offline=problem == OFFLINE,
+    )
     check = check_copies(state, [place], now())
     assert check is None if words is None else words in check.message
 

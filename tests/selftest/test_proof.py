@@ -3,7 +3,6 @@
 import pytest
 from attrs import evolve
 
-from provd.cluster.status.layout import UNREAD_POOL
 from provd.domain.activity import Event
 from provd.domain.installation.layout import Layout
 from provd.domain.installation.selftest import Model, Place, Selftest, Vm
@@ -32,7 +31,7 @@ RIGHT = Installed(firmware=Firmware.SECURE_BOOT, data_digest="same", layout=LAYO
         ({"layout": evolve(LAYOUT, raid="raid0")}, 1, 0),
         ({"layout": evolve(LAYOUT, disks=(LAYOUT.disks[0], VM.data_disk))}, 1, 0),
         ({"data_digest": None, "firmware": None, "layout": None}, 0, 3),
-        ({"layout": evolve(LAYOUT, differences=(f"{UNREAD_POOL}, and assumes raid1.",))}, 0, 1),
+        ({"layout": evolve(LAYOUT, is_raid_assumed=True)}, 0, 1),
     ],
 )
 def test_each_difference_and_each_gap_counts(change, wrong, unknown):

@@ -38,10 +38,10 @@ def connect(
         if not sys.stdin.isatty():
             raise
         if exc.field == "recovery_key":
-            click.echo(exc.message.partition(": `")[0], err=True)
+            click.echo(f"{exc.cause} To recover it, give its recovery key", err=True)
             take_over(client, {"recovery_key": read_key(None)}, login)
             return
-        click.confirm(f"{exc.message.partition(' To agree')[0]} Continue?", abort=True, err=True)
+        click.confirm(f"{exc.cause} Continue?", abort=True, err=True)
         name = click.prompt("Name of the cluster", "homelab", err=True)
         imported = with_login(login, lambda: client.post(PATH, {**login, "create_cluster": name}))
     click.echo(f"Connected to the cluster {imported['cluster']}", err=True)

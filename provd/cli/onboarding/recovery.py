@@ -187,7 +187,7 @@ def take_over(client: Client, request: Json, login: Json) -> None:
     except Unanswered as exc:
         if exc.field != "replace" or not sys.stdin.isatty():
             raise
-        click.confirm(f"{exc.message.partition(' To agree')[0]} Continue?", abort=True, err=True)
+        click.confirm(f"{exc.cause} Continue?", abort=True, err=True)
         request = {**request, "replace": True}
         done = with_login(login, send)
     deadline = time.monotonic() + START_SECONDS

@@ -16,7 +16,7 @@ from provd.domain.disks.recognition import is_called, stable_name
 from provd.domain.errors import Invalid
 from provd.domain.installation.disk_options import BtrfsOptions, LvmOptions, ZfsOptions
 from provd.domain.installation.install_plan import RAIDS, parse_domain, parse_timezone
-from provd.domain.installation.layout import ENCRYPTED, Layout
+from provd.domain.installation.layout import Layout
 from provd.domain.machines.hardware import Disk, hardware_name
 from provd.domain.text import wording
 from provd.domain.text.input_parser import InputErrors, new_parser, parse
@@ -26,7 +26,6 @@ T = TypeVar("T")
 PARSER = new_parser(strict=False)
 GIB = 1 << 30
 SYSTEM_PARTITION = 3
-UNREAD_POOL = "provd could not read the layout of the pool"
 
 # This continues the first paragraph of the description in machine.py. Each value is one line.
 READ_LAYOUT = """\
@@ -161,7 +160,8 @@ def _with_zfs(layout: Layout, values: Mapping[str, str], hdsize: float | None) -
     devices = len(re.findall(r";\t +/dev/", status))
     if not vdevs and count in (1, 2):
         raid = "raid0" if count == 1 else "raid1"
-        layout = _differs(layout, f"{UNREAD_POOL}, and assumes {raid}.")
+        layout = _differs(layout, f"provd could not read the layout of the pool, and assumes {raid}.")
+        layout = evolve(layout, is_raid_assumed=True)
     elif (
         re.search(r";\t(logs|cache|spares|special|dedup)\b", status)
         or devices != count
@@ -171,7 +171,7 @@ def _with_zfs(layout: Layout, values: Mapping[str, str], hdsize: float | None) -
     properties = re.findall(r"(\w+)\t([^;]*);", values.get("PROPERTIES", ""))
     found = dict(properties)
     if any(name == "encryption" and value != "off" for name, value in properties):
-        return evolve(layout, obstacle=ENCRYPTED)
+        return evolve(layout, obstacle="its root pool is encrypted", is_encrypted=True)
     if "encryption" not in found:
         layout = _differs(layout, "provd could not read whether the pool is encrypted. The new one is not.")
     wanted = {

@@ -11,9 +11,6 @@ from provd.domain.installation.disk_options import (
     ZfsOptions,
 )
 
-ENCRYPTED = "its root pool is encrypted"
-"""An obstacle."""
-
 
 @frozen(kw_only=True)
 class Layout:
@@ -39,3 +36,7 @@ class Layout:
     """It has booted without UEFI."""
     unhealthy: tuple[str, ...] = field(default=(), eq=False)
     """The devices of the root pool's disks that are out of use, or have errors."""
+    is_encrypted: bool = field(default=False, eq=False)
+    """ZFS encrypts its root pool."""
+    is_raid_assumed: bool = field(default=False, eq=False)
+    """The pool could not be read, so `raid` follows from the number of disks."""

@@ -146,6 +146,8 @@ class SelftestRecord:
     """provd has destroyed the machine, or has nothing that it may destroy."""
     note: str
     """Why the machine is not destroyed."""
+    has_ended: bool = False
+    """The machine stopped, crashed or was destroyed during the test."""
 
     @property
     def machine(self) -> str:

@@ -16,7 +16,7 @@ from provd.operations.kinds.definition import Definition, Phase
 from provd.operations.kinds.rebuild import REBUILD, in_state
 from provd.operations.steps import boot, selftest, set_up
 from provd.operations.steps.context import Context, Services
-from provd.selftest.machines import LOOK_AT_NODE, fate_of
+from provd.selftest.machines import fate_of
 from provd.store import hosts, images, operations, steps
 from provd.store.host_changes import Change
 from provd.store.machines import disk_selections, identities, selftests
@@ -67,7 +67,7 @@ def _explain(context: Context, reason: Reason) -> Reason:
     if failed is None or context.ending is not Outcome.FAILED:
         return evolve(reason, evidence=[*reason.evidence, fate_of(record)])
     advice = list(reason.advice)
-    if failed.name in CAUSES and LOOK_AT_NODE not in advice:
+    if failed.name in CAUSES and not record.has_ended:
         heard = context.services.network_start.trail.boot_of(record.test.vm.mac)
         stuck = heard.missing if heard is not None else None
         advice = [f"The machine {stuck.message}." if stuck else f"Usual causes: {CAUSES[failed.name]}."]

@@ -29,7 +29,6 @@ from provd.operations.onboarding.server_type import choose_server_type
 from provd.operations.rebuild import RebuildRequest, RebuildStarter
 from provd.operations.registration import HostDefinition, HostRegistry
 from provd.operations.runner import Operations
-from provd.preflight.checks.layout import CHOOSE
 from provd.preflight.checks.membership import other_member
 from provd.preflight.preflight import run_checks
 from provd.store import hosts, operations
@@ -129,12 +128,8 @@ class MachineAdder:
         self.fleet.store.read(lambda db: _check_free(db, host, request))
         facts = await self.rebuilds.preflight.collect(host_id, future=future)
         self.fleet.store.read(lambda db: _check_free(db, host, request))
-        facts = evolve(facts, accept_untested=request.accept_untested)
-        checks = [
-            evolve(one, advice=one.advice.replace(CHOOSE, "Choose another file system, or other disks."))
-            for one in run_checks(facts).checks
-            if one.name not in ANSWERED
-        ]
+        facts = evolve(facts, accept_untested=request.accept_untested, chooses_system=True)
+        checks = [one for one in run_checks(facts).checks if one.name not in ANSWERED]
         found = [*checks, subnet(request.address, inspection.lease)]
         system = planned_system(self.config, facts.server_type, facts.host)
         return system, [one for one in found if one is not None and one.result is not Result.OK]

@@ -3,7 +3,6 @@
 pve-guests.service has run before the join, when the node had no guests.
 """
 
-import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 
 import trio
@@ -31,8 +30,6 @@ START_SECONDS = 1800.0
 """For all guests, with the delays of their start order."""
 LIST_SECONDS = 20.0
 
-_OWED = "These guests still have to start: "
-"""The leftover is the only record of them, so a repair reads their IDs from it."""
 _ALL_OWED = "Its guests that start at boot still have to start."
 
 # startall keeps the start order, and succeeds even if a guest does not start.
@@ -63,16 +60,16 @@ async def owe_start(context: Context) -> None:
 
 
 async def _owe(context: Context, vmids: Iterable[int]) -> None:
-    if listed := ", ".join(map(str, sorted(vmids))):
-        await context.owe(START_GUESTS.name, f"{_OWED}{listed}.")
+    if owed := list(vmids):
+        await context.fleet.change(
+            lambda change: leftovers.owe_only(change.db, context.host_id, START_GUESTS.name, owed)
+        )
 
 
 def _owed(context: Context) -> frozenset[int] | None:
-    """None: the leftover does not name them."""
-    for one in context.fleet.store.read(lambda db: leftovers.of(db, context.host_id)):
-        if one.step == START_GUESTS.name and (found := re.match(rf"{_OWED}([\d, ]+)\.", one.message)):
-            return frozenset(map(int, found[1].split(",")))
-    return None
+    """None: provd has not listed them."""
+    owed = context.fleet.store.read(lambda db: leftovers.owed_guests(db, context.host_id, START_GUESTS.name))
+    return frozenset(map(int, owed)) or None
 
 
 def _given_up(context: Context) -> frozenset[int]:
@@ -199,7 +196,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
 
 # It precedes the removal of the temporary key, because provd may have no other key for the host.
 START_GUESTS = Step(
-    name="start_guests",
+    name=leftovers.START_GUESTS,
     title="Start the guests that start at boot",
     do=_start,
     when=lambda it: it.joins and (it.is_member or it.pinned),

@@ -9,8 +9,9 @@ from provd.domain.cluster.versions import RUN_MACHINES, Lag, lags, may_lack_mach
 from provd.domain.errors import ClusterFailed
 from provd.operations.steps.boot import INSTALL
 from provd.operations.steps.context import Context
-from provd.operations.steps.versions import MATCH_VERSIONS, read_installed
+from provd.operations.steps.versions import MATCH_VERSIONS, read_installed, record_lags
 from provd.store import leftovers, steps
+from provd.store.cluster import lags as stored_lags
 
 
 async def too_old_for(context: Context, guest: Guest) -> str:
@@ -31,6 +32,7 @@ async def too_old_for(context: Context, guest: Guest) -> str:
         if not may_lack_machine(machine, own, theirs):
             return ""
         reason = f"it has the machine type {machine}, and {reason}"
+    await record_lags(context, behind)
     if not context.owes(MATCH_VERSIONS.name):
         message = f"It has older packages than {guest.node}: {', '.join(map(str, behind))}."
         await context.fleet.change(
@@ -40,11 +42,12 @@ async def too_old_for(context: Context, guest: Guest) -> str:
 
 
 def _is_accepted(context: Context, behind: Sequence[Lag]) -> bool:
-    """A failed step has named these very versions, and the owner has dismissed the leftover since."""
+    """provd has reported these very versions, and the owner has dismissed the leftover since."""
     if context.owes(MATCH_VERSIONS.name):
         return False
-    named = "\n".join(context.fleet.store.read(lambda db: steps.failures(db, context.host_id, INSTALL.name)))
-    return all(re.search(rf"{re.escape(str(one))}(?![.+~-]?\w)", named) for one in behind)
+    store, host_id = context.fleet.store, context.host_id
+    installed = store.read(lambda db: steps.last_planned(db, host_id, INSTALL.name))
+    return store.read(lambda db: stored_lags.accepted(db, host_id, installed)).issuperset(behind)
 
 
 async def _pinned_machine(context: Context, guest: Guest) -> str:

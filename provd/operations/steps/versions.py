@@ -21,6 +21,8 @@ from provd.operations.steps.update import packages
 from provd.profile.restore.apt.packages import installed
 from provd.profile.restore.kernel import drivers
 from provd.profile.scripts import HELPERS
+from provd.store import leftovers
+from provd.store.cluster import lags as stored_lags
 from provd.store.database import now
 from provd.system.ssh import Completed
 from provd.updates import ceiling, commands
@@ -90,11 +92,17 @@ async def _catch_up(context: Context) -> str:
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
     if behind := lags(own.versions, wanted):
         obstacles = [*await _holds_and_pins(context, own, behind), *obstacles]
+        await record_lags(context, behind)
         raise context.incomplete(Event.UPDATE_NOTE, _stays_behind(context.node, behind, obstacles))
     result = "it is not behind the other nodes"
     if has_begun:
         result = f"updated to pve-manager {own.versions['pve-manager']}"
     return f"{result}, but was not compared with {', '.join(unread)}" if unread else result
+
+
+async def record_lags(context: Context, behind: Sequence[Lag]) -> None:
+    """The owner accepts them by dismissing the leftover of this step."""
+    await context.fleet.change(lambda change: stored_lags.put(change.db, context.operation.id, behind))
 
 
 async def _read_cluster(context: Context) -> Cluster:
@@ -255,7 +263,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
 
 
 MATCH_VERSIONS = Step(
-    name="match_versions",
+    name=leftovers.MATCH_VERSIONS,
     title="Update it to the cluster's versions",
     do=_match,
     when=lambda it: it.joins,

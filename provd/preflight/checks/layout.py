@@ -7,24 +7,23 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.disks.contents import content
 from provd.domain.installation.disk_options import options_key
 from provd.domain.installation.install_plan import InstallPlan
-from provd.domain.installation.layout import ENCRYPTED, Layout
+from provd.domain.installation.layout import Layout
 from provd.domain.machines.hardware import Disk
 from provd.domain.machines.inspection import have_similar_sizes
 from provd.preflight.facts import Facts, listed
 
 LOCAL_STORAGE = {"lvm": "local-lvm", "zfs": "local-zfs", "btrfs": "local-btrfs"}
 """What the installer creates for guests on the system disk."""
-CHOOSE = "Set `filesystem`, `raid` and `disks` in the host's options or its server type."
 
 
 def layout(facts: Facts) -> Check | None:
-    plan, old = facts.plan, facts.host.layout
+    plan, old, choose = facts.plan, facts.host.layout, _how_to_choose(facts)
     if isinstance(plan, str):
         return None
     chosen = facts.host.options.filesystem or (facts.server_type and facts.server_type.filesystem)
     if old is not None and old.obstacle and not chosen and facts.member is not None:
         message = f"provd cannot install {facts.name} as it is: {old.obstacle}. It would get {_system(plan)}."
-        return blocked("layout", message, advice=CHOOSE)
+        return blocked("layout", message, advice=choose)
     if old is not None and facts.contents and (trouble := _state(facts, old)):
         return trouble
     if unequal := _unequal_disks(plan, facts.disk_selection.chosen):
@@ -32,7 +31,7 @@ def layout(facts: Facts) -> Check | None:
             "layout",
             f"The installer refuses {_system(plan)} if their sizes differ by more than 10%: "
             f"{' and '.join(disk.detailed for disk in unequal)}.",
-            advice=f"{CHOOSE} You can install on the smaller disk, and add the other with `zpool attach` "
+            advice=f"{choose} You can install on the smaller disk, and add the other with `zpool attach` "
             "afterwards. That erases it, and it needs a boot partition of its own.",
         )
     if old is not None and old.other_partitions and facts.contents:
@@ -46,7 +45,7 @@ def layout(facts: Facts) -> Check | None:
             "layout",
             f"With {plan.filesystem}, {facts.name} cannot have the cluster's storage {storage}, so guests "
             "that use it cannot run there.",
-            advice=f"{CHOOSE} Or restrict {storage} to the other nodes.",
+            advice=f"{choose} Or restrict {storage} to the other nodes.",
         )
     if old is None:
         return None
@@ -55,11 +54,17 @@ def layout(facts: Facts) -> Check | None:
     return ok("layout", f"{facts.name} keeps {listed(list(kept(old, plan)))}.")
 
 
+def _how_to_choose(facts: Facts) -> str:
+    if facts.chooses_system:
+        return "Choose another file system, or other disks."
+    return "Set `filesystem`, `raid` and `disks` in the host's options or its server type."
+
+
 def _state(facts: Facts, old: Layout) -> Check | None:
     """What blocks the rebuild of a running member, whichever file system it gets."""
     erased, luks = facts.disk_selection.chosen, content("crypto_LUKS", "")
-    problems = []
-    if old.obstacle == ENCRYPTED or any(
+    problems, choose = [], _how_to_choose(facts)
+    if old.is_encrypted or any(
         one.startswith(luks) for disk in facts.disks or () if disk.system for one in disk.contents or ()
     ):
         message = (
@@ -69,7 +74,7 @@ def _state(facts: Facts, old: Layout) -> Check | None:
     if bad := [disk.described for disk in erased if disk.device in old.unhealthy]:
         message = f"The new system would get {listed(bad)}, which is out of use in its pool, or has errors."
         problems.append(
-            (message, f"Check `zpool status`, and make the pool healthy. Or leave that disk out. {CHOOSE}")
+            (message, f"Check `zpool status`, and make the pool healthy. Or leave that disk out. {choose}")
         )
     if not problems:
         return None

@@ -67,6 +67,10 @@ def keep(db: Db, operation_id: OperationId, until: datetime) -> None:
     db.execute(query, (timestamp(until), operation_id))
 
 
+def set_ended(db: Db, operation_id: OperationId) -> None:
+    db.execute("UPDATE selftests SET has_ended = 1 WHERE operation_id = ?", (operation_id,))
+
+
 def set_fate(db: Db, operation_id: OperationId, *, is_gone: bool, note: str) -> None:
     query = "UPDATE selftests SET is_gone = ?, note = ?, keep_until = NULL WHERE operation_id = ?"
     db.execute(query, (is_gone, note, operation_id))
@@ -80,4 +84,5 @@ def _record(row: sqlite3.Row) -> SelftestRecord:
         keep_until=optional_moment(row["keep_until"]),
         is_gone=bool(row["is_gone"]),
         note=row["note"],
+        has_ended=bool(row["has_ended"]),
     )

@@ -47,6 +47,15 @@ class Place:
     taken_at: datetime | None = None
     is_elsewhere: bool = False
     problem: str = ""
+    is_offline: bool = False
+
+    @property
+    def has_failed(self) -> bool:
+        """provd has tried to save the last copy there."""
+        return bool(self.problem) and not self.is_offline
+
+    def offline(self) -> "Place":
+        return evolve(self, problem="it is offline", is_offline=True)
 
 
 def state(db: Db) -> State:
@@ -73,6 +82,7 @@ def places(db: Db) -> list[Place]:
             taken_at=optional_moment(row["taken_at"]),
             is_elsewhere=bool(row["is_elsewhere"]),
             problem=row["problem"],
+            is_offline=bool(row["is_offline"]),
         )
         for row in db.execute("SELECT * FROM copy_places ORDER BY kind DESC, name")
     ]
@@ -80,14 +90,15 @@ def places(db: Db) -> list[Place]:
 
 def put_place(db: Db, place: Place) -> None:
     db.execute(
-        """INSERT OR REPLACE INTO copy_places (name, kind, taken_at, is_elsewhere, problem)
-           VALUES (?, ?, ?, ?, ?)""",
+        """INSERT OR REPLACE INTO copy_places (name, kind, taken_at, is_elsewhere, problem, is_offline)
+           VALUES (?, ?, ?, ?, ?, ?)""",
         (
             place.name,
             place.kind,
             place.taken_at and timestamp(place.taken_at),
             place.is_elsewhere,
             place.problem,
+            place.is_offline,
         ),
     )
 

@@ -92,7 +92,7 @@ def install(app: Quart) -> None:
             errors = [{"path": path, "detail": reason} for path, reason in error.errors]
             members = {"field": error.field, "errors": errors}
         elif isinstance(error, NeedsAnswer):
-            members = {"field": error.field}
+            members = {"field": error.field, "cause": error.reason.cause}
         return refusal(status, str(error), **{name: value for name, value in members.items() if value})
 
     @app.errorhandler(MachineRefused)

@@ -60,6 +60,7 @@ PROBLEM: Schema = {
         "status": {"type": "integer"},
         "detail": {"type": "string", "description": "What is wrong, and what to do."},
         "field": {"type": "string", "description": "The wrong field or parameter."},
+        "cause": {"type": "string", "description": "Why `field` is needed, for a client that asks for it."},
         "errors": {
             "type": "array",
             "description": "All wrong fields of the body.",

@@ -110,7 +110,9 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
         FirstStep.MACHINE: has_hosts and parts.store.read_cached(_is_in_use),
         FirstStep.SELFTEST: any(one.proven_by for one in parts.store.read_cached(images.everything)),
     }
-    texts = dict(STEPS)
+    texts, choice = dict(STEPS), parts.store.read_cached(guide.chosen)
+    if choice is Guide.WITHOUT_NETWORK_BOOT:
+        texts[FirstStep.CLUSTER] = ("Connect your cluster", STEPS[FirstStep.CLUSTER][1])
     if access.exists and not has_hosts:
         texts[FirstStep.CLUSTER] = IMPORT if access.credentials.has_own_access else CONNECT
     if inspected := _inspected(parts):
@@ -122,7 +124,6 @@ def first_steps_view(parts: Parts) -> FirstStepsView:
         if step is not FirstStep.SELFTEST or access.exists
     ]
     complete = all(is_done for step, is_done in done.items() if step not in OPTIONAL)
-    choice = parts.store.read_cached(guide.chosen)
     shown = _shown(steps, choice, complete=complete)
     following = next(iter(_waiting(parts, shown, choice, creates=False)), None)
     can_install = all(done[step] for step in (FirstStep.NETWORK, FirstStep.ROOT_PASSWORD, FirstStep.IMAGE))

@@ -20,6 +20,7 @@ from provd.domain.checks import (
     blocked,
     check_view,
     most_urgent_first,
+    not_used,
     ok,
     unknown,
     warning,
@@ -57,6 +58,8 @@ FAILURES_SHOWN = timedelta(hours=1)
 class ReadinessCheckView(CheckView):
     href: str
     """The page with more about it."""
+    used: bool
+    """false: it is about a feature that is off."""
 
 
 class ReadinessView(TypedDict):
@@ -90,7 +93,7 @@ def readiness_view(parts: Parts) -> ReadinessView:
 
 
 def readiness_check_view(check: Check) -> ReadinessCheckView:
-    return {**check_view(check), "href": check.href or PAGES.get(check.name, "")}
+    return {**check_view(check), "href": check.href or PAGES.get(check.name, ""), "used": check.is_used}
 
 
 def network(parts: Parts) -> Check:
@@ -103,7 +106,7 @@ def network(parts: Parts) -> Check:
 
 def interface(parts: Parts) -> Check:
     if not parts.config.pxe.enabled:
-        return ok("Network", "Not used: pxe.enabled is false.")
+        return not_used("Network", "pxe.enabled is false.")
     name, subnet = parts.config.pxe.lan
     address = lan_address(name, subnet)
     if isinstance(address, Check):
@@ -127,7 +130,7 @@ def ports(parts: Parts) -> Check:
 def loaders(parts: Parts) -> Check:
     known = parts.boot.loaders
     if not parts.config.pxe.enabled:
-        return ok("iPXE", "Not used: pxe.enabled is false.")
+        return not_used("iPXE", "pxe.enabled is false.")
     if missing := known.missing():
         sentence = f"{'. '.join([*known.complaints, *missing])}."
         return blocked("iPXE", sentence, advice="Correct this and restart provd.")
@@ -139,7 +142,7 @@ def loaders(parts: Parts) -> Check:
 def secure_boot(parts: Parts) -> Check:
     """Never a warning: many machines have it disabled."""
     if not parts.config.pxe.enabled:
-        return ok("Secure Boot", "Not used: pxe.enabled is false.")
+        return not_used("Secure Boot", "pxe.enabled is false.")
     if parts.boot.has_shim:
         slow = parts.installer_access.live_system.problem
         signers = parts.boot.loaders.by_name[SHIM].authorities
@@ -190,7 +193,7 @@ def server_types(parts: Parts) -> Check:
 def cluster(parts: Parts) -> Check:
     node = parts.cluster_access.section.existing_node
     if node is None:
-        return ok("Cluster", "Not used: proxmox.existing_node is not set.")
+        return not_used("Cluster", "proxmox.existing_node is not set.")
     last = parts.cluster_monitor.last
     if last is not None and last.worst is not None:
         return evolve(last.worst, name="Cluster")
@@ -206,7 +209,7 @@ def cluster(parts: Parts) -> Check:
 def inventory(parts: Parts) -> Check:
     url = parts.config.infrastructure.base_url
     if not url:
-        return ok("Inventory", "Not used: infrastructure.base_url is not set.")
+        return not_used("Inventory", "infrastructure.base_url is not set.")
     troubles = [one for one in parts.store.read(inventory_outbox.everything) if one.last_error]
     if troubles:
         return blocked("Inventory", f"{url}: {troubles[0].last_error}", advice="provd retries.")
@@ -215,7 +218,7 @@ def inventory(parts: Parts) -> Check:
 
 def notifications(parts: Parts) -> Check:
     if not parts.notifier.targets:
-        return ok("Notifications", "Not used: notify is not set.")
+        return not_used("Notifications", "notify is not set.")
     failing = [one for one in parts.notifier.progress().values() if one.error]
     if failing:
         sentence = f"{failing[0].target} cannot be notified: {failing[0].error}."
@@ -225,7 +228,7 @@ def notifications(parts: Parts) -> Check:
 
 def credentials(parts: Parts) -> Check:
     if not parts.cluster_access.exists:
-        return ok("Credentials", "Not used: there is no cluster.")
+        return not_used("Credentials", "there is no cluster.")
     known = [
         name
         for name, there in (

@@ -18,7 +18,6 @@ from provd.operations.steps import autostart, guests
 from provd.operations.steps.context import Context, restart_of
 from provd.operations.steps.step import Step, Undo
 from provd.store import leftovers
-from provd.store.host_changes import Change
 from provd.system.polling import Pauses
 
 POLL_SECONDS = 2.0
@@ -33,11 +32,9 @@ def owed_starts(context: Context) -> frozenset[int]:
 
 
 async def _owe_only(context: Context, vmids: frozenset[int]) -> None:
-    def write(change: Change) -> None:
-        leftovers.resolve(change.db, context.host_id, START_AGAIN.name)
-        leftovers.owe_guests(change.db, context.host_id, START_AGAIN.name, map(str, sorted(vmids)))
-
-    await context.fleet.change(write)
+    await context.fleet.change(
+        lambda change: leftovers.owe_only(change.db, context.host_id, START_AGAIN.name, vmids)
+    )
 
 
 async def _left_off(context: Context) -> frozenset[int]:

@@ -19,8 +19,10 @@ from provd.updates.running import parse_running, running_command
 POLL_SECONDS = 3.0
 SETTLE_SECONDS = 300.0
 """How long the services and storages of a member may need after it answers."""
-STARTS_GUESTS = "it still starts its guests"
-"""pvescheduler waits for that, and so does a storage that one of them serves."""
+
+
+class _StartsGuests(ClusterFailed):
+    """pvescheduler waits for that, and so does a storage that one of them serves."""
 
 
 async def _read(context: Context) -> Running:
@@ -60,7 +62,7 @@ async def _problem(context: Context, before: Running | None, change: str) -> str
         running = evolve(running, guests=tuple(await _running_guests(context)))
     lost = before.lost_in(running)
     if lost and (await restart_of(context).progress()).starts_guests:
-        return STARTS_GUESTS
+        raise _StartsGuests("it still starts its guests")
     return f"this worked before {change}: {listed(lost, 20)}" if lost else ""
 
 
@@ -78,8 +80,8 @@ async def _verify(context: Context) -> None:
                 problem = await _problem(context, before, change)
             except ClusterFailed as exc:
                 problem = str(exc)
-            if problem == STARTS_GUESTS:
-                patience.deadline = min(trio.current_time(), latest) + SETTLE_SECONDS
+                if isinstance(exc, _StartsGuests):
+                    patience.deadline = min(trio.current_time(), latest) + SETTLE_SECONDS
             if problem:
                 if problem not in reported:
                     await context.report(Event.OPERATION_WAITS, f"waiting for {node}, because {problem}")

@@ -1,0 +1,103 @@
+"""Schema 56 kept some facts only in sentences."""
+
+import json
+import sqlite3
+from contextlib import closing
+
+import pytest
+
+from provd.domain.cluster.schedule import STARTED_BY
+from provd.domain.cluster.versions import Lag
+from provd.domain.disks.contents import CEPH, RUNNING_SYSTEM, content
+from provd.store import hosts, leftovers
+from provd.store.cluster import lags
+from provd.store.database import migrate, migrations, now, timestamp
+from provd.store.recovery import recovery
+
+QEMU, SERVER = Lag("pve-qemu-kvm", "1:10.1.2-3", "11.0.0-1~rc1"), Lag("qemu-server", "9.0.1", "9.1.10")
+OF_QEMU, OF_SERVER = "pve-qemu-kvm 1:10.1.2-3 instead of 11.0.0-1~rc1", "qemu-server 9.0.1 instead of 9.1.10"
+
+
+def insert(db, table, **row):
+    db.execute(f"INSERT INTO {table} ({', '.join(row)}) VALUES (:{', :'.join(row)})", row)
+
+
+@pytest.fixture
+def db():
+    """It has host 1 with operation 1."""
+    with closing(sqlite3.connect(":memory:", isolation_level=None)) as db:
+        db.row_factory, at = sqlite3.Row, timestamp(now())
+        migrate(db, migrations()[:56])
+        host = {"hostname": "pve1", "mac": "02:00:00:00:00:01", "server_type": "nuc", "options": "{}"}
+        insert(db, "hosts", **host, state="ready", state_since=at, registered_at=at)
+        insert(db, "operations", host_id=1, hostname="pve1", kind="rebuild", started_by="anna", started_at=at)
+        yield db
+
+
+@pytest.mark.parametrize(
+    ("message", "owed"),
+    [
+        ("These guests still have to start: 100.", ["100"]),
+        ("These guests still have to start: 101, 666, 1000.", ["101", "666", "1000"]),
+        ("Its guests that start at boot still have to start.", []),
+        ("", []),
+    ],
+)
+def test_guests_that_have_to_start(db, message, owed):
+    insert(db, "leftovers", host_id=1, step="start_guests", message=message, failure="Guest 7 failed: 8, 9.")
+    before = leftovers.of(db, 1)
+    migrate(db, migrations())
+    assert leftovers.owed_guests(db, 1, "start_guests") == owed
+    assert leftovers.of(db, 1) == before
+
+
+@pytest.mark.parametrize("is_dismissed", [True, False])
+@pytest.mark.parametrize(
+    ("outcome", "detail", "named"),
+    [
+        ("failed", f"pve1 has older packages than the cluster: {OF_QEMU}, {OF_SERVER}. Then", {QEMU, SERVER}),
+        ("failed", f"100 stays (pve1 has {OF_QEMU} and {OF_SERVER}); 101 too", {QEMU, SERVER}),
+        ("failed", f"pve1 has {OF_SERVER}", {SERVER}),
+        ("done", f"pve1 has {OF_SERVER}", set()),
+    ],
+)
+def test_consent_to_older_packages(db, outcome, detail, named, is_dismissed):
+    step = {"position": 0, "name": "return_guests", "title": "", "phase": "", "planned": 1}
+    insert(db, "steps", operation_id=1, **step, outcome=outcome, detail=detail)
+    if not is_dismissed:
+        insert(db, "leftovers", host_id=1, step="match_versions")
+    migrate(db, migrations())
+    assert lags.accepted(db, 1, None) == (named if is_dismissed else set())
+    leftovers.dismiss(db, 1, "match_versions")
+    assert lags.accepted(db, 1, 1) == named
+    assert not lags.accepted(db, 1, 2)
+
+
+def test_places_of_copies(db):
+    for name, problem in {"a": "", "b": "it is offline", "c": "it is full"}.items():
+        insert(db, "copy_places", name=name, kind="node", is_elsewhere=1, problem=problem)
+    migrate(db, migrations())
+    found = [(one.is_offline, one.has_failed) for one in recovery.places(db)]
+    assert found == [(False, False), (True, False), (False, True)]
+
+
+@pytest.mark.parametrize(("obstacle", "is_encrypted"), [("its root pool is encrypted", True), ("", False)])
+def test_an_encrypted_system(db, obstacle, is_encrypted):
+    db.execute("UPDATE hosts SET layout = ?", (json.dumps({"obstacle": obstacle}),))
+    migrate(db, migrations())
+    assert hosts.get(db, 1).layout.is_encrypted is is_encrypted
+
+
+@pytest.mark.parametrize("advice", [[], ["Check the tasks and the system log of that node."]])
+def test_a_test_machine_that_has_ended(db, advice):
+    db.execute("UPDATE operations SET advice = ?", (json.dumps(advice),))
+    insert(db, "selftests", operation_id=1, test="{}", mac="")
+    migrate(db, migrations())
+    assert db.execute("SELECT has_ended FROM selftests").fetchone()[0] == bool(advice)
+
+
+def test_stored_names_keep_their_spelling():
+    """They read like messages, but are values in the API and in encrypted saved settings."""
+    assert (STARTED_BY, RUNNING_SYSTEM, CEPH) == ("the schedule", "the running system", "a Ceph OSD")
+    names = [content(kind, "x") for kind in ("zfs_member", "LVM2_member", "crypto_LUKS")]
+    assert names == ["ZFS pool x", "volume group x", "encrypted data x"]
