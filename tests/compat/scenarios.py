@@ -287,6 +287,55 @@ async def update_and_maintenance():
         await take(world, "stopped/update")
 
 
+async def restart_rollout():
+    async with running() as world:
+        await member(world)
+        await world.call("POST", "/api/cluster/restart", {}, expect=202)
+        await take(world, "stopped/restart-rollout")
+
+
+async def dead_member():
+    """Guest 103 starts from its replica, which sets the data on its node aside."""
+    from endtoend.recovery.test_guest_tasks import add_guests, order
+
+    async with running() as world:
+        machine, _ = await member(world)
+        add_guests(world.cluster)
+        with world.cluster.edit() as state:
+            state.guests = [guest for guest in state.guests if guest.vmid == 103]
+            state.replication = [job for job in state.replication if job.guest == 103]
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await world.power_off(machine)
+        await world.call("POST", "/api/hosts/1/guests/check")
+        assert (await order(world, 103, "replica"))["outcome"] == "done"
+        await take(world, "stopped/replica-started", "leftovers")
+
+
+async def replacement():
+    async with running() as world:
+        machine, _ = await member(world)
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await world.power_off(machine)
+        await world.call("POST", "/api/hosts/1/replace", {"old_system_is_off": True}, expect=202)
+        await take(world, "stopped/replacement-started")
+        await take(world, "stopped/replacement-pxe_ready", "hosts WHERE state = 'pxe_ready'")
+
+
+async def recovery_copy():
+    """With a member, a stored setting and a running inspection."""
+    async with running() as world:
+        await member(world)
+        await world.register(world.machine(4), hostname="spare")
+        await world.call("PATCH", "/api/settings", {"settings": {"install.country": "de"}})
+        key = (await world.call("POST", "/api/recovery/key"))["recovery_key"]
+        await world.call("PUT", "/api/recovery", {"recovery_key": key})
+        await world.call("POST", "/api/hosts/2/inspect", expect=202)
+        await take(world, "stopped/inspection")
+        assert (await run_command(world, "recovery", "download", OUT / "recovery.copy"))[0] == 0
+        hosts = await world.call("GET", "/api/hosts")
+        snapshots.save(OUT / "recovery.yaml", {"key": key, **hosts}, world.lab.directory)
+
+
 async def create_cluster():
     async with running(members=0) as world:
         await world.register(world.machine(3), hostname="pve3")
@@ -366,6 +415,8 @@ if __name__ == "__main__":
     later = () if IS_FIRST else (profile_and_renewal, create_cluster, wipe)
     if Path("provd/updates").exists():
         later += (update_and_maintenance,)
+    if Path("provd/recovery").exists():
+        later += (recovery_copy, restart_rollout, dead_member, replacement)
     if IS_FIRST:  # Its lab waits too briefly for a busy machine.
         sys.modules[open_world.__module__].PATIENCE = SECONDS
     watch_tokens()

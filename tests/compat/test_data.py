@@ -72,6 +72,24 @@ async def test_a_backup_is_restored(world, release, tmp_path):
     assert [one["outcome"] for one in ended] == ["cancelled", "done"]
 
 
+@pytest.mark.parametrize(
+    "release", [one for one in RELEASES if (one / "recovery.copy").exists()], ids=lambda one: one.name
+)
+async def test_provd_is_recovered_from_a_copy(world, release, tmp_path):
+    before, key = load(release / "recovery.yaml"), tmp_path / "key"
+    key.write_text(before["key"])
+    await world.start()
+    words = ("recovery", "restore", "--key-file", str(key), "--file", str(release / "recovery.copy"))
+    restored = await provd(*words, config=world.lab.configuration)
+    assert restored.status == 0, restored.err
+    kept = [{key: host[key] for key in ("hostname", "mac", "options")} for host in before["hosts"]]
+    assert_contains((await world.call("GET", "/api/hosts"))["hosts"], kept)
+    settings = {one["key"]: one["value"] for one in (await world.call("GET", "/api/settings"))["settings"]}
+    assert settings["install.country"] == "de"
+    [inspection] = (await world.call("GET", "/api/operations"))["operations"]
+    assert (inspection["kind"], bool(inspection["paused"])) == ("inspection", True)
+
+
 @each_release
 def test_the_example_files_are_valid(release):
     assert load_config(release / "examples/provisioning.yaml", {}).server.public_url

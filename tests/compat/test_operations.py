@@ -200,3 +200,36 @@ async def test_a_wipe_gets_its_certificate(tmp_path, file):
         await finish(replay)
         [disk] = (await world.call("GET", "/api/operations/1/certificate"))["disks"]
         assert disk["state"] == "erased"
+
+
+@stopped("restart-rollout")
+async def test_a_restart_of_the_cluster_ends(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_member()
+        await replay.update()
+        await finish(replay)
+        await world.when(
+            lambda: world.call("GET", "/api/cluster/renewal"), lambda now: now["renewal"]["ended_at"]
+        )
+
+
+@stopped("replacement-started", "replacement-pxe_ready")
+async def test_a_dead_member_is_replaced(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        replay.machine = world.member_machine(3) if "pve3" in replay.snapshot["members"] else world.machine(3)
+        replay.machine.replace_disk("nvme0n1", serial="NEWDISK1")
+        await replay.update()
+        await world.until(FIRST_ONE, "pxe_ready")
+        world.power_on(replay.machine)
+        await finish(replay)
+        await assert_rebuilt(world, replay)
+
+
+@stopped("inspection")
+async def test_a_machine_is_inspected(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_member()
+        await replay.update()
+        world.power_on(machine := world.machine(4))
+        await finish(replay)
+        assert machine.wipes() == 0
