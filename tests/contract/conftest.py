@@ -7,7 +7,7 @@ import pytest
 
 from contract import backends
 from contract.scratch import open_scratch
-from deploy.lab.cluster.state import PROFILES
+from deploy.lab.cluster.releases import PROFILES
 
 REAL = os.environ.get("PROVD_CONTRACT")
 RELEASES = [name for name in PROFILES if name.startswith("pve")]

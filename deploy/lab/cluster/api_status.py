@@ -10,15 +10,14 @@ from deploy.lab.cluster import certificates, ha, migration, served_certificate
 from deploy.lab.cluster.network import management_address
 from deploy.lab.cluster.replication import job_row
 from deploy.lab.cluster.request import Request, fail_parameters
-from deploy.lab.cluster.state import PROFILES, ClusterNode, Guest
+from deploy.lab.cluster.state import ClusterNode, Guest
 from deploy.lab.cluster.tasks import Upid, exit_status
 from deploy.lab.cluster.tickets import ApiError
 
 
 def version(request: Request) -> Any:
     """The release of this node, or of the one in the path."""
-    node = request.state.nodes[request.arguments.get("node", request.view.node)]
-    release = PROFILES[node.profile or request.state.profile]
+    release = request.state.release_of(request.arguments.get("node", request.view.node))
     return {"version": release.version, "release": release.release, "repoid": release.repoid}
 
 

@@ -109,12 +109,17 @@ def _status(machine: Machine) -> dict[str, object]:
     with cluster_of(machine).edit() as state:
         is_degraded = bool(state.ceph_recovery or state.ceph_noout)
         state.ceph_recovery = max(state.ceph_recovery - 1, 0)
-    warning = {"severity": "HEALTH_WARN", "summary": {"message": "Degraded data redundancy"}}
+    found = [(code, "HEALTH_ERR", code) for code in state.ceph_errors]
+    found += [("PG_DEGRADED", "HEALTH_WARN", "Degraded data redundancy")] * is_degraded
     groups = {"state_name": "active+undersized+degraded" if is_degraded else "active+clean", "count": 33}
     return {
         "health": {
-            "status": "HEALTH_WARN" if is_degraded else "HEALTH_OK",
-            "checks": {"PG_DEGRADED": warning} if is_degraded else {},
+            # A muted check is still listed (HealthMonitor.cc).
+            "status": next((level for code, level, _ in found if code not in state.ceph_mutes), "HEALTH_OK"),
+            "checks": {
+                code: {"severity": level, "summary": {"message": text}, "muted": code in state.ceph_mutes}
+                for code, level, text in found
+            },
         },
         "pgmap": {"num_pgs": 33, "pgs_by_state": [groups]},
     }

@@ -111,7 +111,8 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
     guest, action = _guest_at(state, path)
     if action == "current":
         return {"status": guest.status, "vmid": guest.vmid}
-    assert guest.type == "qemu", "containers have no useful preconditions"
+    if guest.type == "lxc" and not state.release_of(guest.node).has_container_preconditions:
+        raise Refused(f"No 'get' handler defined for '{path}'")
     return migration.preconditions(state, guest)
 
 

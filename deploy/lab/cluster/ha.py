@@ -11,6 +11,11 @@ from deploy.lab.cluster import contents, history, migration, transfers
 from deploy.lab.cluster.state import ClusterNode, ClusterState, HaResource
 
 
+def wake_master(state: ClusterState, now: float) -> None:
+    """Any command does that, also one that changes nothing (CRM.pm, `can_get_active`)."""
+    state.ha_idle_at = now + history.MASTER_IDLE_SECONDS
+
+
 def enter_maintenance(state: ClusterState, node: str, now: float) -> None:
     if node not in state.ha_maintenance and not state.ha_disarmed:
         state.ha_maintenance.append(node)
@@ -103,8 +108,9 @@ def status_rows(state: ClusterState, me: str) -> list[dict[str, Any]]:
     rows: list[dict[str, Any]] = [
         {"id": "quorum", "type": "quorum", "node": me, "status": ok, "quorate": int(quorate)}
     ]
-    if state.release.shows_fencing:
-        armed = "disarmed" if state.ha_disarmed else "armed" if is_active(state) else "standby"
+    active, shows_fencing = history.ha_master(state, time.time()), state.release_of(me).shows_fencing
+    if shows_fencing:
+        armed = "disarmed" if state.ha_disarmed else "armed" if active else "standby"
         rows.append(
             {
                 "id": "fencing",
@@ -114,21 +120,21 @@ def status_rows(state: ClusterState, me: str) -> list[dict[str, Any]]:
                 "armed-state": armed,
             }
         )
-    if not is_active(state):
+    if not had_master(state):
         return rows
     now = int(time.time())
-    master = next((name for name, node in state.nodes.items() if node.online), me)
+    master = active or me
     rows.append(
         {
             "id": "master",
             "type": "master",
             "node": master,
-            "status": f"{master} (active, {time.ctime(now)})",
+            "status": f"{master} ({'active' if active else 'idle'}, {time.ctime(now)})",
             "timestamp": now,
         }
     )
     for name, node in sorted(state.nodes.items()):
-        mode = _lrm_mode(state, name, node) + _watchdog(state, name)
+        mode = _lrm_mode(state, name, node) + (_watchdog(state, name) if shows_fencing else "")
         rows.append(
             {
                 "id": f"lrm:{name}",
@@ -150,12 +156,12 @@ def manager_status(state: ClusterState) -> dict[str, str]:
             return "maintenance"
         return "online" if node.online else "unknown"
 
-    return {name: condition(name, node) for name, node in state.nodes.items()} if is_active(state) else {}
+    return {name: condition(name, node) for name, node in state.nodes.items()} if had_master(state) else {}
 
 
-def is_active(state: ClusterState) -> bool:
-    """Whether there is an HA master. Without services there is none, and maintenance requests wait."""
-    return bool(state.ha_resources)
+def had_master(state: ClusterState) -> bool:
+    """A master leaves its status behind when it goes idle."""
+    return bool(state.ha_resources or state.ha_idle_at)
 
 
 def _lrm_mode(state: ClusterState, name: str, node: ClusterNode) -> str:
@@ -167,8 +173,6 @@ def _lrm_mode(state: ClusterState, name: str, node: ClusterNode) -> str:
 
 
 def _watchdog(state: ClusterState, name: str) -> str:
-    if not state.release.shows_fencing:
-        return ""
     return f", watchdog {'active' if name in history.watched_nodes(state) else 'standby'}"
 
 

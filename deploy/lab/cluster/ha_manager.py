@@ -30,7 +30,7 @@ def ha_manager(machine: Machine, words: list[str]) -> int:
                 return _die(f"400 {amount} arguments\n{MAINTENANCE} {verb} <node>")
             return _set_maintenance(machine, rest[0], enabled=verb == "enable")
         case ["crm-command", "disarm-ha", "freeze"] | ["crm-command", "arm-ha"] if (
-            cluster_of(machine).read().release.shows_fencing
+            cluster_of(machine).read().release_of(machine.read().hostname).shows_fencing
         ):
             return _set_disarmed(machine, disarmed=words[1] == "disarm-ha")
         case ["set", sid, "--state", wanted]:
@@ -49,6 +49,7 @@ def _set_disarmed(machine: Machine, *, disarmed: bool) -> int:
         if not state.quorate:
             return _die("cfs-lock 'domain-ha' error: no quorum!")
         state.ha_disarmed = disarmed
+        ha.wake_master(state, time.time())
     return 0
 
 
@@ -109,6 +110,7 @@ def _set_maintenance(machine: Machine, node: str, *, enabled: bool) -> int:
     with cluster.edit() as changed:
         set_mode = ha.enter_maintenance if enabled else ha.leave_maintenance
         set_mode(changed, node, time.time())
+        ha.wake_master(changed, time.time())
     return 0
 
 

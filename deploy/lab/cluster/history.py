@@ -15,6 +15,8 @@ from deploy.lab.cluster.state import ClusterState
 
 WATCHDOG_SECONDS = 50
 """It expires 60 s after its last update, which can be 10 s before quorum is lost (pve-ha-manager)."""
+MASTER_IDLE_SECONDS = 900
+"""So long does the master keep its watchdog without services."""
 
 ONLINE, OFFLINE = "online", "offline"
 ENTERED = "entered"
@@ -60,8 +62,20 @@ def moment_of(state: ClusterState, now: float) -> Moment:
             if guest.status == "running" and not ((node := state.nodes.get(guest.node)) and node.online)
         ),
         stopped=tuple(guest.vmid for guest in state.guests if guest.status == "stopped"),
-        watched=watched_nodes(state),
+        watched=_with_master(state, now),
     )
+
+
+def ha_master(state: ClusterState, now: float) -> str | None:
+    """Ignored services also keep it active (CRM.pm, `allowed_to_get_idle`)."""
+    if not state.ha_resources and now >= state.ha_idle_at:
+        return None
+    return next((name for name, node in state.nodes.items() if node.online), None)
+
+
+def _with_master(state: ClusterState, now: float) -> tuple[str, ...]:
+    master = None if state.ha_disarmed else ha_master(state, now)
+    return tuple(name for name in state.nodes if name == master or name in watched_nodes(state))
 
 
 def watched_nodes(state: ClusterState) -> tuple[str, ...]:

@@ -24,6 +24,8 @@ from deploy.lab.cluster.program_server import program_server
 from deploy.lab.cluster.versions import install_image
 
 SHARED = ("ceph.conf", "corosync.conf", "nodes", "priv", "pve-root-ca.pem")
+CLUSTER_ID = "cluster-id"
+"""On a new system it is a directory, so that not even root can write it. `pvecm create` makes it a file."""
 PROGRAMS = (
     *("pvecm", "systemctl", "corosync-quorumtool", "corosync-cfgtool"),
     *("ceph", "ceph-volume", "pveceph"),
@@ -130,6 +132,8 @@ class Machine:
             self._clear()
             for name in SHARED:
                 (self.pve / name).symlink_to(shared / name)
+            if (shared / CLUSTER_ID).exists():
+                (self.pve / CLUSTER_ID).symlink_to(shared / CLUSTER_ID)
             (self.pve / "local").symlink_to(Path("nodes") / state.hostname)
             state.joined = state.pve_cluster = True
 

@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from deploy.lab.cluster import contents, node_offer, transfers
+from deploy.lab.cluster.releases import IDENTITY_SINCE
 from deploy.lab.cluster.state import ClusterState, Guest, Storage
 from deploy.lab.cluster.versions import installed
 
@@ -15,9 +16,16 @@ DEVICE = re.compile(r"(?:usb|hostpci|serial|parallel)\d+")
 
 
 def preconditions(state: ClusterState, guest: Guest) -> dict[str, Any]:
-    """The response of GET /nodes/N/qemu/ID/migrate."""
+    """The response of GET /nodes/N/TYPE/ID/migrate."""
+    older = {node: _drops_identity(state, guest, node) for node in state.nodes if node != guest.node}
+    if guest.type == "lxc":
+        return {
+            "running": int(guest.status != "stopped"),
+            "allowed-nodes": [node for node, why in older.items() if not why],
+            "not-allowed-nodes": {node: why for node, why in older.items() if why},
+        }
     mapped = _mapped(guest)
-    lacking = {node: _lacking(state, guest, node) for node in state.nodes if node != guest.node}
+    lacking = {node: why | _lacking(state, guest, node) for node, why in older.items()}
     return {
         "running": int(guest.status != "stopped"),
         "allowed_nodes": [node for node, lacks in lacking.items() if not lacks],
@@ -38,6 +46,14 @@ def preconditions(state: ClusterState, guest: Guest) -> dict[str, Any]:
         "mapped-resources": sorted(mapped),
         "mapped-resource-info": {key: {"name": name} for key, name in mapped.items()},
     }
+
+
+def _drops_identity(state: ClusterState, guest: Guest, target: str) -> dict[str, Any]:
+    """Each guest on a node that knows identities is taken to have one."""
+    theirs = state.release_of(target)
+    if theirs.has_guest_identity or not state.release_of(guest.node).has_guest_identity:
+        return {}
+    return {"guest-identity-unsupported": {"version": theirs.version, "required-version": IDENTITY_SINCE}}
 
 
 def storage_rows(state: ClusterState) -> list[dict[str, Any]]:
@@ -65,6 +81,8 @@ def refusal(state: ClusterState, guest: Guest, target: str, *, online: bool, for
     """Why the guest does not move to this online node; empty if it does. A container is never online."""
     if not state.nodes[target].online:
         return "Can't connect to destination address using public key"
+    if _drops_identity(state, guest, target):
+        return f"node '{target}' is below {IDENTITY_SINCE} and would drop the guest identity"
     jobs = {job.target: job for job in state.replication if job.guest == guest.vmid}
     if jobs and online and target not in jobs:
         return f"Cannot live-migrate replicated VM to node '{target}' - not a replication target"

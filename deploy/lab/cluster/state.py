@@ -2,40 +2,10 @@
 
 from typing import Any
 
-from attrs import Factory, asdict, define, frozen
+from attrs import Factory, asdict, define
 
-
-@frozen(kw_only=True)
-class Profile:
-    """Differences between releases of Proxmox VE that clients can see."""
-
-    version: str
-    release: str
-    repoid: str
-    # libpve-http-server-perl 5.2.0: error bodies carry the text, not only the reason phrase.
-    message_in_body: bool = True
-    # libpve-http-server-perl of January 2026: one text for every failed ticket or token.
-    uniform_401: bool = True
-    # pve-ha-manager of PVE 9.2 has one more line in its status.
-    shows_fencing: bool = False
-    # PVE 9 has rules where releases before it had groups.
-    has_ha_rules: bool = True
-
-
-PROFILES = {
-    "pve92": Profile(version="9.2.2", release="9.2", repoid="b9984c6d90a9f8b0", shows_fencing=True),
-    "pve91": Profile(version="9.1.4", release="9.1", repoid="5ac30304265fbd8e"),
-    "pve84": Profile(version="8.4.14", release="8.4", repoid="b502d23c55afcba1", has_ha_rules=False),
-    "old401": Profile(version="9.1.1", release="9.1", repoid="42db4a6cf33dac83", uniform_401=False),
-    "pve81": Profile(
-        version="8.1.4",
-        release="8.1",
-        repoid="ec5affc9e41f1d79",
-        message_in_body=False,
-        uniform_401=False,
-        has_ha_rules=False,
-    ),
-}
+from deploy.lab.cluster.releases import PROFILES, Profile
+from deploy.lab.cluster.versions import IMAGE, installed
 
 
 @define(kw_only=True)
@@ -231,6 +201,7 @@ class ClusterState:
     ha_resources: list[HaResource] = Factory(list)
     ha_maintenance: list[str] = Factory(list)
     ha_disarmed: bool = False
+    ha_idle_at: float = 0.0  # Unix time until which the master stays active without services
     ha_moves_at: dict[str, float] = Factory(dict)  # Unix times of pending moves by node
     ha_rules: list[HaRule] = Factory(list)
     storages: list[Storage] = Factory(lambda: [Storage(storage="local", content="iso,vztmpl,backup")])
@@ -239,6 +210,8 @@ class ClusterState:
     ceph_nodes: list[str] = Factory(list)  # with a monitor and an OSD each; empty: no Ceph
     ceph_noout: list[str] = Factory(list)  # nodes whose OSDs stay in while they are away
     ceph_objection: str = ""  # why no OSD and no monitor may stop
+    ceph_errors: list[str] = Factory(list)  # codes of checks that no recovery ends
+    ceph_mutes: list[str] = Factory(list)
     ceph_recovery: int = 0  # how often `ceph status` still reports degraded data
     replication: list[ReplicationJob] = Factory(list)
     qdevice: dict[str, str] = Factory(dict)  # empty: none
@@ -249,6 +222,14 @@ class ClusterState:
     @property
     def release(self) -> Profile:
         return PROFILES[self.profile]
+
+    def release_of(self, name: str) -> Profile:
+        """An update to the pve-manager of a known release changes it."""
+        if (node := self.nodes.get(name)) is None:
+            return self.release
+        version = installed(node.root).get("pve-manager")
+        updated = (one for one in PROFILES.values() if one.version == version != IMAGE["pve-manager"])
+        return next(updated, PROFILES[node.profile or self.profile])
 
     @property
     def configured_votes(self) -> int:

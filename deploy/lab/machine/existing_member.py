@@ -16,7 +16,7 @@ def make_existing_member(machine: Machine, hostname: str, *, root_password: str 
     """
     assert machine.hardware is not None
     order = check_document(_answer(machine, hostname), machine.release, machine.hardware)
-    build_root(machine.root, order, leaked=(), first_boot=None)
+    build_root(machine.root, order, leaked=(), first_boot=None, release=machine.release)
     Cluster.open(machine.cluster_dir).add_member(
         hostname, machine.ip, root_password=root_password, online=False, root=machine.root
     )

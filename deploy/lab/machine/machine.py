@@ -20,8 +20,8 @@ from attrs import define, evolve, field
 from deploy.lab.cluster import volumes
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.https_server import serve_api
+from deploy.lab.cluster.machine import CLUSTER_ID, install_pve_tools
 from deploy.lab.cluster.machine import Machine as PveRoot
-from deploy.lab.cluster.machine import install_pve_tools
 from deploy.lab.cluster.systemctl import BOOTING
 from deploy.lab.machine import sshd
 from deploy.lab.machine.answer_rules import InstallOrder
@@ -334,7 +334,7 @@ class Machine:
         self, order: InstallOrder, boots: Boots, first_boot: bytes | None
     ) -> tuple[str, dict[str, str]]:
         leaked = leaked_arguments(f"vmlinuz {boots.kernel.arguments}")  # iPXE adds the name on UEFI
-        machine_id = build_root(self.root, order, leaked=leaked, first_boot=first_boot)
+        machine_id = build_root(self.root, order, leaked=leaked, first_boot=first_boot, release=self.release)
         ip = self._address(order)
         install_pve_tools(
             self.root,
@@ -343,6 +343,8 @@ class Machine:
             ip=ip,
             root_password=order.root_password or "",
         )
+        if Cluster.open(self.cluster_dir).read().release_of(order.hostname).has_cluster_id:
+            (self._pve.pve / CLUSTER_ID).mkdir()
         install_programs(self.root)
         # curl and wget use the machine's own address, like on real hardware.
         (self.root / "root/.curlrc").write_text(f"interface = {ip}\n")

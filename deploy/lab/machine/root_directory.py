@@ -8,6 +8,7 @@ from pathlib import Path
 
 import trio
 
+from deploy.lab.cluster.releases import Profile
 from deploy.lab.machine.answer_rules import InstallOrder
 
 HOST_KEY_KINDS = ("ecdsa", "ed25519", "rsa")
@@ -21,13 +22,20 @@ ORDERINGS: Mapping[str, str] = {
 """The values for the time of the first boot in the answer file, and the argument of the script."""
 
 
-def build_root(root: Path, order: InstallOrder, *, leaked: tuple[str, ...], first_boot: bytes | None) -> str:
+def build_root(
+    root: Path,
+    order: InstallOrder,
+    *,
+    leaked: tuple[str, ...],
+    first_boot: bytes | None,
+    release: str = "9.2",
+) -> str:
     """Write a new system to `root`, which must not exist. Returns the new machine id."""
     machine_id = secrets.token_hex(16)
     for directory in ("etc/ssh", "run", "tmp", "usr/local/bin", "usr/local/sbin", "var/log"):
         (root / directory).mkdir(parents=True)
     (root / "root/.ssh").mkdir(parents=True, mode=0o700)
-    for name, text in _etc(order, machine_id, leaked).items():
+    for name, text in (_etc(order, machine_id, leaked) | _sources(release)).items():
         write_file(root / name, text)
     # Like the installer: separated by newlines, without a final one.
     write_file(root / "root/.ssh/authorized_keys", "\n".join(order.root_ssh_keys), 0o600)
@@ -80,6 +88,14 @@ def _etc(order: InstallOrder, machine_id: str, leaked: tuple[str, ...]) -> dict[
         "etc/kernel/cmdline": f"root={mapping} {words}".rstrip() + "\n",
         "etc/chrony/chrony.conf": "pool 2.debian.pool.ntp.org iburst\nsourcedir /etc/chrony/sources.d\n",
         "etc/modules": "# /etc/modules: kernel modules to load at boot time.\n",
+    }
+
+
+def _sources(release: str) -> dict[str, str]:
+    if not Profile(version=release).has_deb822_sources:
+        line = "deb https://enterprise.proxmox.com/debian/pve bookworm pve-enterprise\n"
+        return {"etc/apt/sources.list.d/pve-enterprise.list": line}
+    return {
         "etc/apt/sources.list.d/pve-enterprise.sources": (
             "Types: deb\nURIs: https://enterprise.proxmox.com/debian/pve\nSuites: trixie\n"
             "Components: pve-enterprise\nSigned-By: /usr/share/keyrings/proxmox-archive-keyring.gpg\n"
