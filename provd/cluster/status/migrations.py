@@ -1,7 +1,7 @@
 """Asks a node how its guests can move.
 
-Virtual machines have a list of preconditions in the API, which an auditor's token cannot read. For containers
-there is only their configuration (qemu-server 9.1, pve-container 6.1).
+Guests have preconditions in the API, which an auditor's token cannot read. Those of containers exist since
+Proxmox VE 9 and leave out the storages, so their configuration is read too.
 """
 
 import json
@@ -18,9 +18,10 @@ from provd.cluster.ssh.shell import shell
 from provd.cluster.status.affinity import RuleRow, StatusRow, affinities
 from provd.cluster.status.capacity import OpenNode, read_capacities
 from provd.cluster.status.guest_config import GuestConfig
+from provd.cluster.status.refused_targets import refused_targets
 from provd.cluster.status.survey_parse import JobRow
 from provd.domain.cluster.cluster import Guest, ReplicationJob
-from provd.domain.cluster.migration import Capacity, Migration, Migrations
+from provd.domain.cluster.migration import Affinity, Capacity, Migration, Migrations
 from provd.domain.text.untrusted_json import one_line
 
 T = TypeVar("T")
@@ -32,6 +33,7 @@ PVE::RPCEnvironment->setup_default_cli_env();
 for my $path (@ARGV) {
     my ($class, $method) = PVE::API2->find_handler("GET", $path, my $parameters = {});
     my $answer = eval { to_json($class->handle($method, $parameters), {ascii => 1}) } // "$@";
+    $answer = "No 'get' handler defined for '$path'" if !$class || !$method;
     print "$path ", $answer =~ tr/\n/ /r, "\n";
 }
 """
@@ -60,6 +62,8 @@ _RESOURCES, _STORAGES, _HA_STATUS = "/cluster/resources", "/storage", "/cluster/
 _REPLICATION = "/cluster/replication"
 _HA_RULES = ("/cluster/ha/rules", "/cluster/ha/groups")
 """A release may have only one of them."""
+_NO_SUCH_PATH = "No 'get' handler defined"
+"""The words of pvesh."""
 
 _OWNER = re.compile(r":(?:(\d+)/|(?:vm|base|subvol|basevol)-(\d+)-)")
 _ONLY_LIVE = frozenset({"amd-sev", "intel-tdx", "virtiofs", "clipboard=vnc"})
@@ -172,12 +176,12 @@ def _without_unused_paths(one: Migration, home: Capacity | str | None) -> Migrat
 
 def migrations_command(node: str, guests: Sequence[Guest]) -> str:
     """The command that asks `node` how its guests can move."""
-    machines = (_preconditions_path(guest) for guest in guests if guest.kind == "qemu")
-    return shell(_ASK, _GET_ALL, node, _RESOURCES, _STORAGES, _HA_STATUS, _REPLICATION, *_HA_RULES, *machines)
+    each = map(_preconditions_path, guests)
+    return shell(_ASK, _GET_ALL, node, _RESOURCES, _STORAGES, _HA_STATUS, _REPLICATION, *_HA_RULES, *each)
 
 
 def _preconditions_path(guest: Guest) -> str:
-    return f"/nodes/{guest.node}/qemu/{guest.vmid}/migrate"
+    return f"/nodes/{guest.node}/{guest.kind}/{guest.vmid}/migrate"
 
 
 def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
@@ -189,11 +193,13 @@ def parse_migrations(answers: Answers, guests: Sequence[Guest]) -> Migrations:
     rules = [rule for path in offered or _HA_RULES for rule in answers.table(RuleRow, path)]
     jobs = [row.job(answers.asked) for row in answers.table(JobRow, _REPLICATION)]
     try:
+        services = affinities(answers.table(StatusRow, _HA_STATUS), rules)
+        each = (_migration(guest, answers, storages, used.get(guest.vmid, 0), jobs) for guest in guests)
         return Migrations(
-            each=[_migration(guest, answers, storages, used.get(guest.vmid, 0), jobs) for guest in guests],
+            each=[_with_refusals(one, answers, services.get(one.guest.vmid, Affinity())) for one in each],
             room={(row.node, row.storage): max(row.maxdisk - row.disk, 0) for row in storages},
             inactive=frozenset((row.node, row.storage) for row in storages if row.status != "available"),
-            services=affinities(answers.table(StatusRow, _HA_STATUS), rules),
+            services=services,
         )
     except ValueError as exc:
         raise unexpected(answers.asked, f"unreadable data about its guests: {exc}") from exc
@@ -230,8 +236,6 @@ def _machine(
     said = parse(Preconditions, data, asked)
     if not said.running or guest.status == "stopped":  # The status in the list is some seconds old.
         guest = evolve(guest, status="running" if said.running else "stopped")
-    refused = data.get("not_allowed_nodes") or {}
-    only_by_ha = [node for node, why in refused.items() if _only_other_services(why)]
     mapped = data.get("mapped-resource-info") or {name: {} for name in data.get("mapped-resources") or ()}
     devices = [name for name in said.local_resources if name not in mapped]
     fixed = [name for name in devices if name not in _ONLY_LIVE]
@@ -248,17 +252,21 @@ def _machine(
     snapshots = {disk.volid for disk in said.local_disks if disk.referenced_in_snapshot}
     return Migration(
         guest=guest,
-        nodes=frozenset([*said.allowed_nodes, *only_by_ha]),
+        nodes=frozenset(said.allowed_nodes),
         copied=_by_storage(volumes, replicated),
         shutdown=", ".join(reasons) if said.running else "",
         obstacle="; ".join([*obstacles, *_fixed_volumes(guest, volumes, snapshots, storages)]),
     )
 
 
-def _only_other_services(why: Mapping[str, Any]) -> bool:
-    """Whether a node is refused only for the HA services on it. The plan knows where those will be."""
-    causes = {one.get("cause") for one in why.get("blocking-ha-resources", ())}
-    return len(why) == 1 and causes == {"resource-affinity"}
+def _with_refusals(one: Migration, answers: Answers, rules: Affinity) -> Migration:
+    answer = answers.text(_preconditions_path(one.guest))
+    if not answer.startswith("{"):
+        return one if one.obstacle or _NO_SUCH_PATH in answer else evolve(one, obstacle=one_line(answer))
+    refused = refused_targets(json.loads(answer), rules)
+    # Only the preconditions of a virtual machine have looked at its storages.
+    left_to_plan = {node for node, why in refused.items() if not why and one.guest.kind == "qemu"}
+    return evolve(one, nodes=one.nodes | left_to_plan, refused=refused)
 
 
 def _container(

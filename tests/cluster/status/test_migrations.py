@@ -45,7 +45,7 @@ def parsed(
 /cluster/replication {json.dumps(jobs)}
 /cluster/ha/rules {json.dumps(rules)}
 /cluster/ha/groups {json.dumps(groups)}
-/nodes/pve3/qemu/101/migrate {answer}
+/nodes/pve3/{kind}/101/migrate {answer}
 101.conf {config}
 """
     return parse_migrations(Answers(output, "pve3"), [guest])
@@ -230,3 +230,48 @@ def test_a_replicated_guest_moves_live_to_its_replica_and_needs_no_space_there()
 def test_a_job_turns_around_when_ha_has_recovered_its_guest_on_the_target():
     job = {"id": "101-0", "guest": 101, "source": "pve1", "target": "pve3"}
     assert parsed(machine(), jobs=[job]).each[0].replicas == {"pve1"}
+
+
+def placed(found, *targets):
+    [one] = plan(evolve(found, capacities=dict.fromkeys(targets, Capacity(memory=GB))), targets)
+    return one
+
+
+@pytest.mark.parametrize("kind", ["qemu", "lxc"])
+@pytest.mark.parametrize(
+    ("why", "reason"),
+    [
+        (
+            {"guest-identity-unsupported": {"version": "9.1.4", "required-version": "9.2.33"}},
+            "9.2.33, but pve1 has 9.1.4: update pve1 first",
+        ),
+        ({"guest-identity-unsupported": {"required-version": "9.2.33"}}, "pve1 reports no version"),
+        ({"unavailable_storages": ["tank"]}, "devices (tank)"),
+        ({"of-a-later-release": ["x"]}, 'refuses pve1 as its target (of-a-later-release: ["x"])'),
+        ({"blocking-ha-resources": [{"sid": "vm:7", "cause": "new-rule"}]}, "new-rule"),
+        ({"blocking-ha-resources": [{"sid": "vm:7", "cause": "resource-affinity"}]}, None),
+        ({"blocking-ha-resources": [{"sid": "vm:101", "cause": "node-affinity"}]}, None),
+    ],
+)
+def test_the_reason_for_a_refused_target_is_passed_on(kind, why, reason):
+    answer = machine(allowed_nodes=["pve2"], not_allowed_nodes={"pve1": why})
+    found = parsed(
+        answer if kind == "qemu" else answer.replace("allowed_", "allowed-").replace("not_", "not-"),
+        kind=kind,
+    )
+    if reason is None:
+        assert placed(found, "pve1").target == "pve1"
+    else:
+        assert reason in placed(found, "pve1").reason
+        assert placed(found, "pve1", "pve2").target == "pve2"
+
+
+@pytest.mark.parametrize(
+    ("answer", "way"),
+    [
+        ("No 'get' handler defined for '/nodes/pve3/lxc/101/migrate'", Way.RESTARTS),
+        ("cluster not ready - no quorum?", Way.STAYS),
+    ],
+)
+def test_a_container_moves_without_preconditions_only_if_its_release_has_none(answer, way):
+    assert placed(parsed(answer, kind="lxc"), "pve1").way is way
