@@ -306,7 +306,7 @@ def _software(plan: Plan, release: str, found: Forecast) -> None:
     if (shell := accounts.root_shell(old)) and not shell.endswith("/bash"):
         found.changes.append(Item(f"the login shell of root becomes bash instead of {one_line(shell)}"))
     if plan.is_clean and old.source == "ssh":
-        added = (f"/{path}" for path in software.OF_INSTALLER if path not in old.files)
+        added = (f"/{path}" for path in software.of_installer(release) if path not in old.files)
         _add(found.changes, "package sources that the installer adds", added)
     people, others = accounts.names(old)
     _add(found.comes_back if plan.has_additions else found.lost, "users and groups", people)

@@ -8,7 +8,6 @@ from provd.profile.restore import interfaces
 from provd.profile.restore.settings import Settings
 
 _SOURCES = re.compile(r"etc/apt/sources\.list(\.d/[^/]+\.(list|sources))?")
-OF_INSTALLER = [f"etc/apt/sources.list.d/{name}.sources" for name in ("debian", "pve-enterprise", "ceph")]
 OFFICIAL = re.compile(r"\.proxmox\.com|\.debian\.org|pve-(no-subscription|enterprise)")
 _DEBIAN = re.compile(r"\b(stretch|buster|bullseye|bookworm|trixie|forky)\b")
 
@@ -18,6 +17,13 @@ _OF_INSTALLATION = re.compile(
 )
 PLAIN_ARGUMENT = re.compile(r"[\w.,:=/@+%!()-]+", re.ASCII)
 """Neither GRUB nor a shell interprets it."""
+
+
+def of_installer(release: str) -> Sequence[str]:
+    """The source files of a new system with this release of Debian."""
+    if release == "bookworm":
+        return [f"etc/apt/sources.list{name}" for name in ("", ".d/pve-enterprise.list", ".d/ceph.list")]
+    return [f"etc/apt/sources.list.d/{name}.sources" for name in ("debian", "pve-enterprise", "ceph")]
 
 
 def source_files(system: Settings) -> Sequence[str]:
