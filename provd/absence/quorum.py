@@ -15,6 +15,9 @@ WAIT_UNTIL_QUORATE = "Bring nodes back until `pvecm status` says Quorate: Yes."
 NO_QUORUM = "fencing"
 """The name of the check that a restart only has if it costs the quorum."""
 MORE_VOTES = "Add a vote: another node or a QDevice."
+SUSPEND_HA = "mv /etc/pve/ha/resources.cfg /etc/pve/ha/resources.cfg.off"
+"""Unlike `ha-manager remove`, it keeps the options and rules of the services."""
+RESUME_HA = "mv /etc/pve/ha/resources.cfg.off /etc/pve/ha/resources.cfg"
 REMOVE_QDEVICE = (
     "run `pvecm qdevice remove` while all nodes are online. Two nodes then lose their quorum if either one "
     "fails, and HA resets the other."
@@ -126,13 +129,16 @@ def without_quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
             return waiting(NO_QUORUM, "HA is still armed.", advice="Look at `ha-manager status`.")
         case Fencing.ARMED:
             return ok(NO_QUORUM, "provd disarms HA meanwhile, so that it resets no node.")
+        case Fencing.GOING_IDLE:
+            message = "HA has no services, but keeps its watchdog for up to 15 minutes. The restart waits."
+            return waiting(NO_QUORUM, message)
         case Fencing.ALWAYS_ARMED:
             return impossible(
                 NO_QUORUM,
                 f"HA would reset the other nodes while {facts.name} restarts, because they have no "
                 "quorum. It can only be disarmed from Proxmox VE 9.2 on.",
-                advice=f"{MORE_VOTES} Or set all HA services to `ignored`, and wait until "
-                "`ha-manager status` shows the master and all nodes as idle.",
+                advice=f"{MORE_VOTES} Or run `{SUSPEND_HA}` on one node and try again: the guests keep "
+                f"running without HA. After the last restart, run `{RESUME_HA}`.",
             )
     return unknown(NO_QUORUM, "provd could not read whether HA is armed.", str(facts.fencing), "Check again.")
 

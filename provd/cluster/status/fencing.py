@@ -6,8 +6,8 @@ from enum import Enum, auto
 from provd.cluster.api.member import Member
 from provd.cluster.api.responses import rows
 
-# The last two words are those of a node before release 9.2.
-_WATCHED = re.compile(r"watchdog active|\((active|maintenance mode), (?!watchdog)")
+# The second form is that of releases before 9.2. An empty node in maintenance has closed its watchdog.
+_WATCHED = re.compile(r"watchdog active|\(active, (?!watchdog)")
 
 
 class Fencing(Enum):
@@ -16,6 +16,8 @@ class Fencing(Enum):
     """Also while it is being disarmed."""
     ALWAYS_ARMED = auto()
     """Before Proxmox VE 9.2, it cannot be disarmed."""
+    GOING_IDLE = auto()
+    """It cannot be disarmed, but has no services. Its watchdogs close within 15 minutes."""
     DISARMED = auto()
 
 
@@ -32,9 +34,10 @@ async def read_fencing(member: Member, node: str) -> Fencing:
         # The master stays active without its watchdog.
         late = [row for row in watched if row.get("type") == "lrm" and row.get("node") != node]
         return Fencing.ARMED if late else Fencing.DISARMED
-    # The watchdog stays open for ten minutes after the last service was removed.
-    if not watched and not any(
-        row.get("type") == "service" and row.get("state") != "ignored" for row in found
-    ):
+    # Ignored services also keep the master active (CRM.pm, `allowed_to_get_idle`).
+    has_services = any(row.get("type") == "service" for row in found)
+    if not watched and not has_services:
         return Fencing.UNUSED
-    return Fencing.ALWAYS_ARMED if state is None else Fencing.ARMED
+    if state is not None:
+        return Fencing.ARMED
+    return Fencing.ALWAYS_ARMED if has_services else Fencing.GOING_IDLE

@@ -1,6 +1,7 @@
 """Updates and restarts with guests that cannot move, and in clusters of one and two members."""
 
 import json
+import time
 
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
@@ -105,6 +106,33 @@ async def test_two_members_are_updated_while_no_watchdog_is_active(tmp_path):
         state = world.cluster.read()
         assert (places(world), running(world), state.ha_disarmed) == (before, set(before), False)
         assert {one.state for one in state.ha_resources} == {"started"}
+        assert world.rows("SELECT * FROM leftovers") == []
+
+
+async def test_two_members_that_cannot_disarm_ha_are_updated_once_it_has_no_services(tmp_path):
+    async with cluster_of(tmp_path, 2, 3) as (world, machines, hosts):
+        with world.cluster.edit() as state:
+            state.profile = "pve91"
+            state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve3")]
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve2", state="ignored"))
+        before, path = places(world), f"/api/hosts/{hosts[0]['id']}/update"
+        for machine in machines:
+            offer_updates(machine.root, KERNEL)
+        _, problems = await dry_run(world, path)
+        assert "`mv /etc/pve/ha/resources.cfg " in problems["fencing"]["advice"]
+
+        with world.cluster.edit() as state:
+            state.ha_resources, state.ha_idle_at = [], time.time() + 900
+        first = await world.call("POST", path, {}, expect=202)
+        await world.reported(first, Event.OPERATION_WAITS, "watchdog")
+        with world.cluster.edit() as state:
+            state.ha_idle_at = idle_since = time.time() - 1
+        assert (await world.until_over(first))["outcome"] == "done"
+        await run(world, f"/api/hosts/{hosts[1]['id']}/update")
+
+        assert {running_kernel(machine.root) for machine in machines} == {NEW_KERNEL}
+        assert {moment.watched for moment in moments(world) if not moment.quorate} == {()}
+        assert (places(world), world.cluster.read().ha_idle_at) == (before, idle_since)
         assert world.rows("SELECT * FROM leftovers") == []
 
 
