@@ -137,6 +137,8 @@ class Facts(AbsenceFacts):
     keep_entry: bool = False
     """Its entry in the cluster is kept, so its vote stays expected."""
     accept_untested: tuple[Untested, ...] = ()
+    disks_unread: str = ""
+    """Why the running member could not tell what is on its disks."""
     chooses_system: bool = False
     """The request itself names the file system and the disks."""
     comeback: Comeback = Factory(Comeback)

@@ -22,7 +22,7 @@ export LC_ALL=C
 for name in proxmox-default-kernel proxmox-default-headers; do
     apt-cache show "$name" 2>/dev/null | grep -E '^(Package:|Version:|Depends:|$)'
 done
-apt-cache madison "$@"
+apt-cache madison "$@" || exit
 apt-cache policy | sed -n '/^Pinned packages:/,$p'
 """
 

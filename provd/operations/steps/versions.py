@@ -167,7 +167,10 @@ async def _install(context: Context, own: Installed, wanted: Versions) -> tuple[
         return False, ["The temporary SSH key expires too soon for an update before the join."]
     await packages.wait_for_apt(context)
     plan = await _plan(context, own, wanted, limited=False)
-    offers = ceiling.parse_offers((await _run(context, ceiling.offers_command(wanted))).stdout)
+    listed = await _run(context, ceiling.offers_command(wanted))
+    if listed.exit_status != 0 and not plan.is_refused:  # Without a ceiling, it could overtake the cluster.
+        return False, [f"apt-cache could not list the available versions: {listed.last_lines}."]
+    offers = ceiling.parse_offers(listed.stdout)
     if pins := ceiling.ceiling(wanted, offers, own.sources):
         if (done := await _run(context, ceiling.write_command(), pins.encode())).exit_status != 0:
             raise ClusterFailed(done.last_lines)
