@@ -63,6 +63,8 @@ proxmox:
   #iso_mirror: ""
   # Put a node into HA maintenance before a rebuild, so that HA migrates its guests first.
   #drain: false
+  # Let the accounts of the cluster sign in to provd. Its root@pam is an administrator.
+  #sign_in: true
   # Save the settings of each node daily and after each operation, so that provd can replace a dead one.
   #snapshots: true
   # The most that a rebuild archives of the files that it does not restore. 0: nothing.

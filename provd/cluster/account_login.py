@@ -1,6 +1,6 @@
 """Asks a node of the connected cluster whether somebody's password and second factor are right."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from contextlib import suppress
 
 import trio
@@ -50,6 +50,8 @@ class LoginNode:
 class AccountLogin:
     connection: ClusterConnection
     store: Store
+    is_on: Callable[[], bool] = lambda: True
+    """The setting `proxmox.sign_in`."""
 
     @property
     def has_cluster(self) -> bool:

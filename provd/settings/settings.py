@@ -25,6 +25,7 @@ from provd.settings.layers import layers_of, stored_types
 from provd.settings.own_address import own_addresses, proposed_address, url_at
 from provd.store import hosts, operations, settings
 from provd.store.change_signal import ChangeSignal
+from provd.store.cluster import accounts
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 from provd.system.keys import Seal
@@ -37,6 +38,7 @@ DEFAULT_TYPE = {"display_name": "Proxmox VE node", "boot_disk": "system disk", "
 PASSWORD_LENGTHS = range(8, 65)
 """What Proxmox VE accepts."""
 IDLE_CHECK_SECONDS = 5.0
+WRITE_SECONDS = 30.0
 
 
 class Settings:
@@ -117,6 +119,13 @@ class Settings:
             await self._fleet.change(write, deletes_secrets=True)
             self.invalid = {key: reason for key, reason in self.invalid.items() if key not in changes}
             self._apply(stored, config, types)
+            await self.end_account_sessions()
+
+    async def end_account_sessions(self) -> None:
+        """If the sign-in with accounts is off. Their roles stay."""
+        if not self._config.proxmox.sign_in:
+            with trio.fail_after(WRITE_SECONDS, shield=True):
+                await self._fleet.change(lambda change: accounts.sign_out(change.db))
 
     async def propose(self, values: Values, *, by: str) -> None:
         """Like `change`, for only those keys that neither a file nor an administrator has set."""
@@ -246,6 +255,7 @@ class Settings:
         config = self._config
         config.install, config.credentials = wanted.install, wanted.credentials
         config.identity, config.notify = wanted.identity, wanted.notify
+        config.proxmox = evolve(config.proxmox, sign_in=wanted.proxmox.sign_in)
         self._server_types.use_stored(types)
         # Those of the file stay as they were read at the start.
         self._notifier.use(

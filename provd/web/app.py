@@ -88,7 +88,7 @@ def create_app(parts: Parts) -> QuartTrio:
             auth=server.auth,
         ),
         parts.fleet,
-        AccountLogin(parts.cluster_connection, parts.store),
+        AccountLogin(parts.cluster_connection, parts.store, lambda: parts.config.proxmox.sign_in),
     )
     compression.install(app)
     app.register_blueprint(boot.blueprint(parts.boot_scripts, parts.installer_requests, parts.live_reports))

@@ -30,6 +30,11 @@ def remove(db: Db, name: str) -> None:
     db.execute("DELETE FROM sessions WHERE account = ?", (name,))
 
 
+def sign_out(db: Db) -> None:
+    """End the sessions of all accounts."""
+    db.execute("DELETE FROM sessions WHERE account IS NOT NULL")
+
+
 def certificates(db: Db) -> frozenset[str]:
     return frozenset(row["fingerprint"] for row in db.execute("SELECT fingerprint FROM cluster_certificates"))
 
@@ -55,6 +60,6 @@ def follow_cluster(db: Db, fingerprint: str) -> None:
     """provd now has the cluster with this certificate, or none. Another cluster inherits nothing."""
     if not belong_to(db, fingerprint):
         db.execute("DELETE FROM accounts")
-        db.execute("DELETE FROM sessions WHERE account IS NOT NULL")
+        sign_out(db)
         db.execute("DELETE FROM cluster_certificates")
         add_certificates(db, filter(None, [fingerprint]))

@@ -196,6 +196,8 @@ class AccountSignIn:
             raise NoNode from None
 
     async def _open(self, node: Candidate, ticket: Ticket, browser: Browser) -> Secret | None:
+        if not self.cluster.is_on():  # It can be turned off while a node checks the password.
+            return None
         return await self._authenticator.open_account_session(
             ticket.username, node.fingerprint, browser.address, browser.name
         )

@@ -64,7 +64,7 @@ def blueprint(
         return request.scheme == "https" or own_origin == f"https://{request.host}".lower()
 
     def with_cluster() -> AccountSignIn | None:
-        return accounts if accounts is not None and accounts.cluster.has_cluster else None
+        return accounts if cluster is not None and cluster.has_cluster and cluster.is_on() else None
 
     async def first_step(**values: object) -> str:
         """The page has a form for the password only if that can work."""
@@ -108,6 +108,8 @@ def blueprint(
         form = await _posted()
         if "username" not in form and "code" not in form:
             return await with_link(Secret(form.get("token", "")), browser)
+        if cluster is not None and not cluster.is_on():
+            return await first_step(problem="The sign-in with Proxmox VE accounts is turned off."), 403
         offered = with_cluster()
         if offered is None:
             return await first_step(problem="provd has no cluster that could check an account."), 409

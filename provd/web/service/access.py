@@ -158,7 +158,12 @@ def blueprint(config: Config, fleet: Fleet, pages: Pages, logins: Logins) -> Blu
         waiting = [login_view(login) for login in logins.waiting()]
         accounts = fleet.store.read(account_views)
         return page.draw(
-            accounts=accounts, sessions=sessions(), tokens=tokens(), logins=waiting, own_session=own
+            accounts=accounts,
+            accounts_on=config.proxmox.sign_in,
+            sessions=sessions(),
+            tokens=tokens(),
+            logins=waiting,
+            own_session=own,
         )
 
     return access

@@ -3,11 +3,14 @@
 import pytest
 
 from cluster.served_cluster import PASSWORD, served_cluster
+from provd.cluster.account_login import AccountLogin
+from provd.config.provisioning import load_config
 from provd.domain.activity import Event
 from provd.domain.roles import Role
 from provd.store.cluster import accounts
 from provd.web.app import create_app
 from provd.web.http.auth import Authenticator
+from provd.wiring import open_parts
 from web.accounts.account_lab import ANNA, ANNAS_PASSWORD, Lab, has_form, started
 
 OTHER = ":".join(["AB"] * 32)
@@ -97,3 +100,44 @@ async def test_works_after_an_upgrade_although_the_configured_certificate_is_out
             await parts.store.write(lambda db: db.execute("DELETE FROM cluster_certificates"))
         async with started(tmp_path, cluster, old) as parts:
             assert (await Lab(cluster, parts, create_app(parts), []).browser().sign_in()).status_code == 303
+
+
+async def test_an_administrator_turns_the_sign_in_off_and_on(lab):
+    await lab.give(ANNA, "view")
+    root, anna, link = lab.browser(), lab.browser(2), await lab.with_link()
+    await root.sign_in()
+    await anna.sign_in(ANNA, ANNAS_PASSWORD)
+    off = {"settings": {"proxmox.sign_in": False}}
+    assert (await anna.send("PATCH", "/api/settings", json=off)).status_code == 403
+    assert (await root.send("PATCH", "/api/settings", json=off)).status_code == 200
+    assert [await one.status() for one in (root, anna, link)] == [401, 401, 200]
+    lab.logins.clear()
+    refused = await root.sign_in()
+    assert (refused.status_code, await has_form(refused), lab.logins) == (403, False, [])
+
+    await link.send("PATCH", "/api/settings", json={"settings": {"proxmox.sign_in": True}})
+    await anna.sign_in(ANNA, ANNAS_PASSWORD)
+    assert (await anna.status(), await root.status()) == (200, 401)
+
+
+async def test_a_password_that_is_being_checked_gives_no_session_once_the_sign_in_is_off(lab, monkeypatch):
+    request_ticket = AccountLogin.request_ticket
+
+    async def turned_off_meanwhile(*arguments):
+        await lab.parts.settings.change({"proxmox.sign_in": "false"}, by="test")
+        return await request_ticket(*arguments)
+
+    monkeypatch.setattr(AccountLogin, "request_ticket", turned_off_meanwhile)
+    assert (await lab.browser().sign_in()).status_code == 401
+
+
+async def test_the_file_turns_the_sign_in_off_and_ends_older_sessions(tmp_path):
+    async with served_cluster(tmp_path) as cluster:
+        async with started(tmp_path, cluster, cluster.fingerprint("pve1")) as parts:
+            root = Lab(cluster, parts, create_app(parts), []).browser()
+            assert (await root.sign_in()).status_code == 303
+        file = parts.config.source
+        file.write_text(file.read_text().replace("existing_node:", "sign_in: false\n  existing_node:"))
+        async with open_parts(load_config(file, {"STATE_DIRECTORY": str(tmp_path / "state")}), {}) as parts:
+            root.app = create_app(parts)
+            assert (await root.status(), (await root.sign_in()).status_code) == (401, 403)
