@@ -243,6 +243,9 @@ class Host:
     layout: Layout | None = None
     """How it was installed when a rebuild last found it running."""
 
+    address_used_at: datetime | None = None
+    """Since when provd knows that a system of it has had the option `address`. None: none has yet."""
+
     @property
     def is_test(self) -> bool:
         return self.server_type == TEST_MACHINE

@@ -13,6 +13,7 @@ key_body=@KEY_BODY@
 gpu=@GPU@
 default_hostname=@HOSTNAME@
 network_entries=@NETWORK_ENTRIES@
+ssh_port=@SSH_PORT@
 
 root="${PROVD_ROOT:-}"
 stored="$root/var/lib/proxmox-first-boot/proxmox-first-boot"
@@ -60,6 +61,14 @@ let_provd_in() {
         [ -f "$keys" ] && grep -vF -- "$key_body" "$keys"
         printf '%s\n' "$wanted"
     } | replace "$keys" && chmod 0600 "$keys"
+}
+
+# provd uses one SSH port for all nodes. Port 22 stays open, because the other nodes may use that one.
+open_ssh_port() {
+    [ "$ssh_port" != 22 ] || return 0
+    grep -qsE "^(Port |ListenAddress .*:)$ssh_port\$" "$root/etc/ssh/sshd_config" && return 0
+    printf 'Port 22\nPort %s\n' "$ssh_port" | replace "$root/etc/ssh/sshd_config.d/provd-port.conf" &&
+        system systemctl reload-or-restart ssh
 }
 
 # --- the UEFI boot order --------------------------------------------------------------------------
@@ -323,6 +332,7 @@ phone_home() {
 }
 
 let_provd_in || say "cannot add provd's SSH key"
+open_ssh_port || say "cannot make sshd listen on port $ssh_port"
 restore_boot_order || say "cannot make network boot first in the UEFI boot order again"
 forget_dead_entries
 forget_boot_files

@@ -40,6 +40,7 @@ def build_first_boot_script(
     gpu: bool,
     hostname: str,
     network_entries: Sequence[int] = (),
+    ssh_port: int = 22,
 ) -> bytes:
     """Build the POSIX shell script. It must be smaller than 1 MiB: the installer truncates it.
 
@@ -61,6 +62,7 @@ def build_first_boot_script(
             "KEY_BODY": key_line.split()[1],
             "GPU": "yes" if gpu else "no",
             "HOSTNAME": parse_hostname(hostname),
+            "SSH_PORT": str(ssh_port),
             "NETWORK_ENTRIES": " ".join(f"{entry:04X}" for entry in network_entries),
         },
     )

@@ -26,6 +26,7 @@ from provd.domain.errors import (
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import State
+from provd.preflight.address import address_of
 from provd.profile.cluster_files.save import (
     cluster_changes,
     cluster_part,
@@ -107,6 +108,7 @@ class RegularSnapshots:
         except (OutsideFailed, trio.TooSlowError) as exc:
             await self.fleet.change(partial(record, error=str(exc) or "it did not answer in time"))
             return
+        await self._note_address(host, system, began)
         before, found, lost = await self._compare(host_id, system, cluster, facts)
         if not found:
             await self.fleet.change(partial(record, error=""))
@@ -130,6 +132,17 @@ class RegularSnapshots:
         await files.sweep()
         if any(one.damaged for one in self.fleet.store.read(lambda db: snapshots.history(db, host_id))):
             await files.verify()  # The new content may have healed them.
+
+    async def _note_address(self, host: Host, system: Settings, at: datetime) -> None:
+        """An option that the node already has is no wish for another address."""
+
+        def write(db: Db) -> None:
+            if hosts.get(db, host.id).options.address == option:
+                hosts.use_address(db, host.id, at)
+
+        option = host.options.address
+        if option is not None and host.address_used_at is None and address_of(system, option) == option:
+            await self.fleet.store.write(write)
 
     def _is_due(self, host: Host, db: Db) -> bool:
         if self.access.credentials.key is None or self.obstacle(db, host):

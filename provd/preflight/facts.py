@@ -1,6 +1,7 @@
 """Everything that the checks of a preflight need, as one value."""
 
 from collections.abc import Mapping
+from contextlib import suppress
 from datetime import datetime
 from types import MappingProxyType
 
@@ -8,15 +9,18 @@ from attrs import Factory, evolve, field, frozen
 
 from provd.absence.facts import Absence, AbsenceFacts, Purpose
 from provd.cluster.status.risks import Risks
+from provd.config.provisioning import SshSection
 from provd.config.server_types import ServerType
 from provd.domain.checks import Check, blocked, warning
 from provd.domain.cluster.recognition import Lookup
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.selection import DiskSelection
+from provd.domain.errors import Invalid
 from provd.domain.hosts import Host, IPAddress
 from provd.domain.installation.boot_mode import BootMode
 from provd.domain.installation.install_plan import InstallPlan
+from provd.domain.installation.network import Management, interfaces_file
 from provd.domain.installation.products import Product
 from provd.domain.installation.profile import NO_PROFILE, Profile
 from provd.domain.installation.restore import Restore
@@ -25,10 +29,15 @@ from provd.domain.machines.power import PowerDriver
 from provd.domain.machines.processors import Processor
 from provd.domain.operations import Guests
 from provd.domain.text.wording import listed as listed
+from provd.preflight.address import AddressChoice
 from provd.preflight.comeback import Comeback
+from provd.profile.restore import network
+from provd.profile.restore.archive import Entry
 from provd.profile.restore.forecast import Forecast
+from provd.profile.restore.interfaces import MAIN
 from provd.profile.restore.plan import Plan
 from provd.profile.restore.settings import Settings
+from provd.profile.restore.uplinks import Uplink
 
 
 @frozen(kw_only=True)
@@ -55,11 +64,18 @@ class Restoration:
     """The running member. The plan is for an earlier snapshot if that is not restored yet."""
     unread: str = ""
     """Why provd could not read the old system."""
+    last_saved: Settings | None = None
+    """Of a node that does not run, and gets nothing back."""
     plan: Plan | None = None
     forecast: Forecast | None = None
     links: Mapping[int, str] = MappingProxyType({})
     """The corosync links of the old system."""
     script_problem: str = ""
+
+    @property
+    def newest(self) -> Settings | None:
+        """The running system, else the saved one."""
+        return self.present or (self.plan.old if self.plan is not None else self.last_saved)
 
     @property
     def archive_room(self) -> int:
@@ -143,6 +159,9 @@ class Facts(AbsenceFacts):
     """The request itself names the file system and the disks."""
     comeback: Comeback = Factory(Comeback)
     restoration: Restoration = Factory(Restoration)
+    address_choice: AddressChoice = Factory(AddressChoice)
+    """`host` has its result."""
+    ssh: SshSection = Factory(SshSection)
 
     # --- derived ---
 
@@ -193,6 +212,25 @@ class Facts(AbsenceFacts):
         options = self.host.options
         static = (options.address.cidr.ip,) if options.address is not None else ()
         return (*static, *(options.links or ()))
+
+    @property
+    def uplinks(self) -> frozenset[Uplink]:
+        """How the old system, or else the profile, reaches the new system's network. Empty: unknown."""
+        old, plan, wanted = self.restoration.newest, self.restoration.plan, self.host.options.address
+        if old is None and wanted is not None and self.profile.network:
+            with suppress(Invalid):  # The check `links` reports it.
+                text = interfaces_file(self.profile.network, Management(wanted.cidr, wanted.gateway))
+                old = Settings({MAIN: Entry.of(text)})
+        if old is None:
+            return frozenset()
+        former = network.management_uplinks(old, self.member.address if self.member else self.host.ip)
+        if wanted is None:
+            return former
+        # Restored files put an address that they do not have in place of the former one.
+        is_new = wanted.cidr.ip not in {one.ip for one in network.addresses(old)}
+        if is_new and plan is not None and plan.has_network and all(one.tag for one in former):
+            return former
+        return network.uplinks_to(old, wanted.cidr.ip)
 
     def untested(self, part: Untested, message: str, evidence: str) -> Check:
         """The check of a part that needs the operator's consent."""

@@ -1,16 +1,19 @@
 """Reads the system that a rebuild would restore, and adds it to the facts."""
 
 import re
+from contextlib import suppress
 
 import trio
 from attrs import evolve, frozen
 
 from provd.config.provisioning import Config
+from provd.domain.cluster.snapshot import Snapshot
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
 from provd.domain.installation.layout import Layout
 from provd.domain.installation.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.installer.plan import plan_or_reason
+from provd.preflight.address import choose_address
 from provd.preflight.facts import Facts, Restoration
 from provd.profile import own_script
 from provd.profile.old_system import OldSystem
@@ -72,6 +75,13 @@ class RestorationReader:
             facts = self._with_installer_settings(facts, found.present)
             if saved is not None:
                 saved = _with_present_data(saved, found.present)
+        source = pinned if found.present is None and saved is not None else None
+        if found.present is None and saved is None and facts.host.options.address is not None:
+            source = self.old_system.store.read(lambda db: snapshots.latest(db, facts.host.id))
+            if source is not None and source.has_archive:
+                with suppress(StoreError, ProfileFailed):  # This rebuild restores nothing from it.
+                    found = evolve(found, last_saved=await self.old_system.open(source))
+        facts = self._with_newest_address(facts, found.present or saved or found.last_saved, source)
         if (old := saved or found.present) is not None and old.source:
             plan = self.old_system.plan(facts.host, old, restore, 0 if found.present is None else None)
             lists = await forecast_for(plan, facts)
@@ -91,6 +101,15 @@ class RestorationReader:
             return facts
         plan = self.old_system.plan(facts.host, await self.old_system.open(pinned), pinned.facts.restore)
         return evolve(facts, restoration=Restoration(plan=plan, links=pinned.facts.membership.links))
+
+    def _with_newest_address(self, facts: Facts, system: Settings | None, source: Snapshot | None) -> Facts:
+        """In place of an option that provd only remembers."""
+        if facts.host.address_used_at is None:
+            return facts
+        choice = choose_address(facts.host, system, source, facts.member)
+        host = choice.given_to(facts.host)
+        plan = plan_or_reason(self.config, facts.server_type, host)
+        return evolve(facts, host=host, plan=plan, address_choice=choice)
 
     def _with_installer_settings(self, facts: Facts, present: Settings) -> Facts:
         """Adds address, domain and time zone where no other source has them, as without an SSH key."""

@@ -24,7 +24,7 @@ SIGHTINGS_KEPT = 256
 
 _HOST = """
     SELECT h.id, hostname, mac, server_type, options, state, state_since, registered_at, ip, hardware_id,
-           memory_mib, armed_until, protected, layout,
+           memory_mib, armed_until, protected, layout, address_used_at,
            EXISTS (SELECT 1 FROM registrations AS r WHERE r.host_id = h.id) AS inventory_pending,
            (SELECT expires_at FROM retries AS r WHERE r.host_id = h.id) AS retry_until
       FROM hosts AS h
@@ -118,7 +118,20 @@ def disarm(db: Db, host_id: HostId) -> None:
 
 
 def set_options(db: Db, host_id: HostId, options: HostOptions) -> None:
-    db.execute("UPDATE hosts SET options = ? WHERE id = ?", (options_to_json(options), host_id))
+    db.execute(
+        """UPDATE hosts SET options = :new, address_used_at = iif(
+                json_extract(options, '$.address') IS json_extract(:new, '$.address'), address_used_at, NULL)
+            WHERE id = :id""",
+        {"new": options_to_json(options), "id": host_id},
+    )
+
+
+def use_address(db: Db, host_id: HostId, at: datetime) -> None:
+    """A system of the host has its option `address`. Later changes on the node win over that option."""
+    db.execute(
+        "UPDATE hosts SET address_used_at = ? WHERE id = ? AND json_extract(options, '$.address') NOT NULL",
+        (timestamp(at), host_id),
+    )
 
 
 def rename(db: Db, host_id: HostId, hostname: str) -> None:
@@ -290,6 +303,7 @@ def _host(row: sqlite3.Row) -> Host:
         inventory_pending=bool(row["inventory_pending"]),
         retry_until=optional_moment(row["retry_until"]),
         armed_until=optional_moment(row["armed_until"]),
+        address_used_at=optional_moment(row["address_used_at"]),
         protected=row["protected"],
         layout=PARSER.structure(json.loads(row["layout"]), Layout) if row["layout"] else None,
     )

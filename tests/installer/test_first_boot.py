@@ -13,6 +13,7 @@ import pytest
 import trio
 from attrs import define, field
 
+from deploy.lab.machine.sshd import find_sshd
 from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
 from provd.installer.first_boot import TEMPLATE, build_first_boot_script, fill, key_options
@@ -117,7 +118,7 @@ class Node:
         path.chmod(mode)
         return path
 
-    def install(self, url: str, *, gpu: bool = False, network_entries: tuple[int, ...] = ()) -> None:
+    def install(self, url: str, *, gpu: bool = False, **more) -> None:
         script = build_first_boot_script(
             phone_home_url=url,
             token=TOKEN,
@@ -125,7 +126,7 @@ class Node:
             key_expires=EXPIRES,
             gpu=gpu,
             hostname="nuc1",
-            network_entries=network_entries,
+            **more,
         )
         self.write(STORED, script.decode(), 0o700)
 
@@ -527,3 +528,19 @@ def test_placeholders_and_values_must_match(template: str, values: dict[str, str
     """Otherwise `fill` raises KeyError."""
     with pytest.raises(KeyError):
         fill(template, values)
+
+
+@pytest.mark.skipif(not find_sshd(), reason="sshd is not installed")
+@pytest.mark.parametrize(("port", "ports"), [(22, ["22"]), (2222, ["22", "2222"])])
+async def test_sshd_listens_on_the_port_that_provd_uses(node, home, port, ports):
+    main = node.write("etc/ssh/sshd_config", f"Include {node.root}/etc/ssh/sshd_config.d/*.conf\n#Port 22\n")
+    node.write("usr/bin/systemctl", f'#!/bin/sh\necho "$*" >>{node.root}/calls\n', 0o755)
+    node.install(home.url, ssh_port=port)
+    await node.boot()
+    key = node.root / "key"
+    await trio.run_process(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key])
+    if os.geteuid() == 0:
+        Path("/run/sshd").mkdir(mode=0o755, exist_ok=True)
+    shown = await trio.run_process([find_sshd(), "-T", "-f", main, "-h", key], capture_stdout=True)
+    assert [line[5:] for line in shown.stdout.decode().splitlines() if line.startswith("port ")] == ports
+    assert ("reload-or-restart ssh" in node.calls()) == (port != 22)

@@ -63,7 +63,10 @@ class Grant:
         except (SshFailed, trio.TooSlowError) as exc:
             raise ClusterFailed(
                 f"SSH to {self.root.node_name} failed: {str(exc) or 'no response'}",
-                advice=[f"provd needs to log in as {self.ssh.user} with a key, on port {self.ssh.port}"],
+                advice=[
+                    f"provd needs to log in as {self.ssh.user} with a key, on port {self.ssh.port}",
+                    "If your nodes use another port, run `provd settings set ssh.port PORT`",
+                ],
             ) from exc
         await Member(self.root.name, self.root.client).use_token(token)
         return Granted(token=token, host_keys=host_keys)

@@ -116,7 +116,7 @@ def prepare_installation(
         disk_selections.put(change.db, operation.id, options.system_disks)
     if not services.config.proxmox.installer_url:
         _choose_image(change, host, operation, services.profiles.server_types.product_of(host))
-    if options.kept_address is not None and host.options.address is None:
+    if options.kept_address is not None and options.kept_address != host.options.address:
         _keep_address(change, host, operation, options.kept_address)
     if options.overridden:
         _record_overridden(change, host, operation, options.overridden)
@@ -175,6 +175,7 @@ def _expect_machine(change: Change, host: Host, operation: Operation, options: O
 
 def _keep_address(change: Change, host: Host, operation: Operation, address: StaticAddress) -> None:
     hosts.set_options(change.db, host.id, evolve(host.options, address=address))
+    hosts.use_address(change.db, host.id, change.at)
     message = f"{host.hostname} keeps its address: {address.cidr} was saved as its option `address`"
     change.note(
         NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host.id, operation_id=operation.id)

@@ -288,6 +288,7 @@ class InstallerRequests:
             gpu=self._server_type(active.host).gpu,
             hostname=active.host.hostname,
             network_entries=self.disks.network_entries(active),
+            ssh_port=self._config.ssh.port,
         )
 
     async def installed(self, host_id: HostId, token: Secret, body: bytes) -> None:
@@ -376,6 +377,8 @@ class InstallerRequests:
             if before is host.state:
                 return
             hosts.set_address(change.db, host_id, call.ip, call.hardware_id, call.memory_mib)
+            if host.options.address is not None and host.options.address.cidr.ip == call.ip:
+                hosts.use_address(change.db, host_id, change.at)
             record_hardware(
                 change,
                 host_id,

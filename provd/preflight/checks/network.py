@@ -17,7 +17,7 @@ from provd.domain.cluster.links import (
 )
 from provd.domain.errors import Invalid
 from provd.domain.hosts import IPAddress, StaticAddress
-from provd.domain.installation.install_plan import check_plan
+from provd.domain.installation.install_plan import InstallPlan, check_plan
 from provd.domain.installation.network import (
     IPInterface,
     Management,
@@ -28,6 +28,7 @@ from provd.domain.installation.network import (
 from provd.preflight.facts import Facts, listed
 from provd.profile.cards import Card
 from provd.profile.restore import network as old_network
+from provd.profile.restore.settings import Settings
 
 # --- network cards ---
 
@@ -133,7 +134,12 @@ def _unread(name: str, facts: Facts) -> Check:
 
 
 def kept_address(facts: Facts) -> StaticAddress | None:
-    """The address of a member that was set up by hand, if the installer can set it up again."""
+    """What a rebuild saves as the option `address`.
+
+    That is a newer one, or that of a member that was set up by hand, if the installer can set it up again.
+    """
+    if facts.address_choice.sources:
+        return facts.address_choice.address
     address = facts.comeback.address
     if (
         address is None
@@ -142,7 +148,7 @@ def kept_address(facts: Facts) -> StaticAddress | None:
         or address.cidr.ip == _installed_ip(facts)
     ):
         return None
-    if not _has_management_port(facts, facts.plan.management_nic):
+    if not _has_management_port(facts):
         return None
     try:
         check_plan(evolve(facts.plan, address=address))
@@ -157,16 +163,52 @@ def _installed_ip(facts: Facts) -> IPAddress | None:
     return None if is_imported and facts.host.hardware_id is None else facts.host.ip
 
 
-def _has_management_port(facts: Facts, configured: str | None) -> bool:
+def _has_management_port(facts: Facts) -> bool:
     """Whether the card that the installer uses carries the member's address now."""
     card, present = _management_card(facts), facts.restoration.present
     if card is not None and (card.new_name or card.name) in facts.comeback.management_ports:
         return True
-    if present is None:
-        return False
-    names = old_network.cards(present)
-    name = configured if configured in names.values() else names.get(str((card or facts.host).mac))
-    return name in old_network.management_ports(present)
+    return present is not None and installer_card(facts, present) in old_network.management_ports(present)
+
+
+def installer_card(facts: Facts, system: Settings) -> str | None:
+    """The name that `system` has for the card that the installer uses."""
+    names, configured = (
+        old_network.cards(system),
+        isinstance(facts.plan, InstallPlan) and facts.plan.management_nic,
+    )
+    if configured and configured in names.values():
+        return configured
+    return names.get(str((_management_card(facts) or facts.host).mac))
+
+
+def chosen_address(facts: Facts) -> Check | None:
+    """The check `address` if its sources disagree."""
+    choice = facts.address_choice
+    if choice.address is None or not choice.sources:
+        return None
+    values = "; ".join(f"{name}: {_described(value)}" for name, value in choice.sources)
+    edit = f"provd host edit {facts.name}"
+    if choice.is_outdated:
+        message = f"{facts.name} has moved to another network since provd saved its settings ({values})."
+        advice = f"Name its address with `{edit} --address CIDR --gateway IP --dns IP`."
+        return blocked("address", message, advice=advice)
+    if choice.is_wish:
+        message = f"{facts.name} moves to {choice.address.cidr}, as you have set it ({values})."
+        return warning("address", message, advice=f"To keep the former one, run `{edit} --dhcp`.")
+    return warning(
+        "address",
+        f"The address of {facts.name} has changed ({values}). It gets the newest, {choice.address.cidr}.",
+        advice="To choose one yourself, remove its option `address`, and set it again.",
+    )
+
+
+def _described(value: StaticAddress | IPAddress) -> str:
+    return (
+        f"{value.cidr}, gateway {value.gateway}, DNS {value.dns}"
+        if isinstance(value, StaticAddress)
+        else str(value)
+    )
 
 
 def member_address(facts: Facts) -> Check | None:
@@ -181,13 +223,16 @@ def member_address(facts: Facts) -> Check | None:
         return warning("address", f"{facts.name} moves from {present} to {wanted.cidr.ip}.")
     if kept_address(facts) is not None:
         return ok("address", f"{facts.name} keeps {present}. The rebuild saves it as the option `address`.")
+    if facts.uplinks and all(one.tag for one in facts.uplinks):
+        return warning("address", f"The installer cannot set up {present}: see the check vlan.")
     return (warning if static is None else blocked)(
         "address",
         f"{facts.name} has the address {present}, but the new system takes the one that DHCP offers.",
         "provd could not read a static address on it"
         if static is None
         else f"the installer cannot set it up on {listed(sorted(facts.comeback.management_ports))}",
-        "Set the host's option `address` and the right management_nic, or reserve the address in DHCP.",
+        "Set the host's option `address`, and name the network card that has it as management_nic in its "
+        "server type.",
     )
 
 

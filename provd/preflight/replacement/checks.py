@@ -17,7 +17,7 @@ from provd.domain.disks.selection import DiskList, DiskSelection
 from provd.domain.machines.hardware import Disk
 from provd.domain.machines.power import PowerState
 from provd.domain.text.wording import capitalized, duration
-from provd.preflight.checks import installation
+from provd.preflight.checks import installation, reach
 from provd.preflight.checks.ceph import packages
 from provd.preflight.facts import listed
 from provd.preflight.preflight import PreflightReport, run_checks
@@ -362,6 +362,8 @@ CHECKS = (
 def run_replacement_checks(facts: ReplacementFacts) -> PreflightReport:
     own = [result for check in CHECKS if (result := check(facts)) is not None]
     names = _RUNNING_MEMBER | {one.name for one in own}
+    if facts.candidate is not None:
+        names |= {reach.UPLINK}  # The check `cards` has the same rule for another machine.
     inherited = [one for one in run_checks(facts.newcomer).checks if one.name not in names]
     return PreflightReport(
         host_id=facts.host.id,

@@ -19,6 +19,7 @@ from provd.domain.lifecycle import State
 from provd.domain.machines.hardware import Link
 from provd.domain.machines.identity import parse_label
 from provd.installer.plan import plan_or_reason
+from provd.preflight.address import choose_address
 from provd.preflight.collect import Preflight
 from provd.preflight.facts import Facts, Restoration
 from provd.preflight.replacement.facts import Candidate, ReplacementFacts, ReplaceRequest
@@ -57,10 +58,12 @@ class ReplacementReader:
             self.old_system, read(lambda db: _snapshots(db, host, request.snapshot))
         )
         old_cards = [Link(name, Mac(mac)) for mac, name in network.cards(old).items()] if old else []
-        new_host = self._new_host(host, request, old)
         cards = _cards(request, candidate, old, old_cards)
         facts = await self.preflight.collect(host_id, request.cluster_password, drain=False, future=host)
-        newcomer = self._as_newcomer(facts, new_host, candidate, request)
+        # The address is always set, because another card would get another one from DHCP.
+        choice = choose_address(host, old, snapshot, facts.member)
+        new_host = self._new_host(choice.given_to(host), request, old)
+        newcomer = self._as_newcomer(evolve(facts, address_choice=choice), new_host, candidate, request)
         if snapshot is not None and old is not None:
             macs = {name: str(mac) for name, mac in cards.items()}
             restore = request.restore or (snapshot.facts.restore if snapshot.pinned else Restore.EVERYTHING)
@@ -118,18 +121,16 @@ class ReplacementReader:
         )
 
     def _new_host(self, host: Host, request: ReplaceRequest, old: Settings | None) -> Host:
-        """The address is always set, because another card would get another one from DHCP."""
         known = self.old_system.profiles.server_types.current
         if request.server_type is not None and request.server_type not in known:
             raise Invalid(f"must be one of {', '.join(known)}", "server_type")
         machine = machine_of(old) if old is not None else None
-        address = host.options.address or (network.static_address(old) if old is not None else None)
         return evolve(
             host,
             mac=request.mac or host.mac,
             server_type=request.server_type or host.server_type,
             layout=(machine.layout if machine is not None else None) or host.layout,
-            options=evolve(host.options, address=address, disks=request.disks or host.options.disks),
+            options=evolve(host.options, disks=request.disks or host.options.disks),
         )
 
     def _as_newcomer(

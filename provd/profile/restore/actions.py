@@ -111,6 +111,7 @@ exit "$status"
 """
 
 # provd still needs its key in authorized_keys2. Settings that exclude it apply from the next start on.
+# The ports of the first boot give way to settings that have provd's port.
 _RELOAD_SSH = """\
 if ! settings="$(sshd -T -f "$r/etc/ssh/sshd_config")"; then
     for file; do
@@ -120,7 +121,12 @@ if ! settings="$(sshd -T -f "$r/etc/ssh/sshd_config")"; then
     echo "E: sshd rejects its old settings, which are in /etc/ssh with the ending .dpkg-old" >&2
     exit 1
 fi
-for file; do rm -f "$r/$file.provd-old"; done
+own="$r/etc/ssh/sshd_config.d/provd-port.conf"
+port="$(sed -n '$s/^Port //p' "$own" 2>/dev/null)"
+for file; do
+    rm -f "$r/$file.provd-old"
+    ! grep -qiE "^[[:space:]]*Port[[:space:]=]+$port([[:space:]]|\\$)" "$r/$file" || rm -f "$own"
+done
 case "$settings" in *authorized_keys2*) systemctl reload ssh >&2 ;; esac
 """
 _BACK_UP = 'for file; do [ ! -e "$r/$file" ] || cp -p "$r/$file" "$r/$file.provd-old" || exit; done\n'

@@ -7,11 +7,12 @@ from ipaddress import ip_address
 
 from attrs import evolve
 
-from provd.domain.hosts import StaticAddress
+from provd.domain.hosts import IPAddress, StaticAddress
 from provd.domain.installation.network import IPInterface
 from provd.profile.restore import interfaces
 from provd.profile.restore.archive import Entry, Files, encode
 from provd.profile.restore.settings import Settings
+from provd.profile.restore.uplinks import Uplink, uplinks
 
 HOSTS = "etc/hosts"
 RESOLV = "etc/resolv.conf"
@@ -151,16 +152,26 @@ def first_name_servers(system: Settings) -> Sequence[str]:
 
 
 def management_ports(system: Settings) -> frozenset[str]:
-    """The interfaces that carry the management address without a VLAN tag."""
-    every, address = stanzas(system), management(system)
-    own = [one for one in every if address is not None and address[0] in one.addresses]
-    found = {one.name for one in own}
-    for one in own:
-        if not any(option.startswith("tag=") for option in one.values("ovs-options")):
-            found.update(one.values("ovs-bridge"))
-    for _ in ("bridge", "bond"):
-        found |= {port for one in every if one.name in found for port in one.ports}
-    return frozenset(found)
+    """The network cards that carry the management address without a VLAN tag."""
+    address = management(system)
+    return frozenset(
+        one.card for one in (uplinks_to(system, address[0].ip) if address else ()) if not one.tag
+    )
+
+
+def uplinks_to(system: Settings, address: IPAddress) -> frozenset[Uplink]:
+    """Those of the interface with this address, else of the interfaces in its network."""
+    every = stanzas(system)
+    near = [one for one in every if any(address in own.network for own in one.addresses)]
+    exact = [one for one in near if any(address == own.ip for own in one.addresses)]
+    return frozenset(way for one in exact or near for way in uplinks(every, one.name))
+
+
+def management_uplinks(system: Settings, known: IPAddress | None) -> frozenset[Uplink]:
+    """`known` is the node's address in the cluster. It counts if no interface has a gateway."""
+    address, every = found[0].ip if (found := management(system)) else known, stanzas(system)
+    leased = (way for one in every if one.method == "dhcp" for way in uplinks(every, one.name))
+    return (address and uplinks_to(system, address)) or frozenset(leased)
 
 
 def moved(old: Settings, new: Settings) -> Settings:

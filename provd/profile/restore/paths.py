@@ -45,7 +45,8 @@ _PATTERNS: Mapping[Topic, str] = {
         | etc/lvm/((archive|backup|cache|devices)/.*|lvm\.conf\.bak~?)
         | etc/zfs/(zpool\.cache|zfs-list\.cache/.*|exports\.d/.*)
         | etc/ssl/certs/(ca-certificates\.crt|\w{{8}}\.\d) | etc/ssl/\w+/ssl-cert-snakeoil\..*
-        | etc/ssh/(ssh_host_.*|ssh_known_hosts) | etc/postfix/(.*\.proto|dynamicmaps\.cf|makedefs\.out)
+        | etc/ssh/(ssh_host_.*|ssh_known_hosts|sshd_config\.d/provd-port\.conf)
+        | etc/postfix/(.*\.proto|dynamicmaps\.cf|makedefs\.out)
         | etc/kernel/(proxmox-boot-.*|pve-efiboot-.*|next-boot-pin) | etc/initramfs-tools/conf\.d/resume
         | etc/network/(run|interfaces\.new) | etc/cron\.d/(vzdump|pveupdate) | etc/iproute2/.*/ifupdown2_.*
         | etc/apt/(auth\.conf\.d/(pve|ceph)\.conf|apt\.conf\.d/(76pve.*|01autoremove-kernels))

@@ -105,6 +105,18 @@ async def test_settings_that_sshd_rejects_are_taken_back(old, new):
     assert new.read("etc/ssh/sshd_config") == "Port 22\n"
 
 
+@pytest.mark.parametrize(
+    ("line", "stays"), [("Port 2222", False), ("Port 22220", True), ("#Port 2222", True)]
+)
+async def test_the_ports_of_the_first_boot_go_only_if_provd_keeps_its_own(old, new, line, stays):
+    own = "etc/ssh/sshd_config.d/provd-port.conf"
+    old.add("etc/ssh/sshd_config.d/port.conf", f"{line}\n")
+    new.add(own, "Port 22\nPort 2222\n")
+    new.program("sshd", "exit 0")
+    await new.restore(await old.plan())
+    assert (new.root / own).exists() == stays
+
+
 async def test_the_profile_wins_where_it_names_something(old, new):
     old.add("etc/resolv.conf", "nameserver 10.9.0.53\n")
     old.add("proc/cmdline", "nosmt\n")
