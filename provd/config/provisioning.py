@@ -170,6 +170,8 @@ class ProxmoxSection:
     """SHA-256 of the API certificate: 32 upper-case pairs with colons."""
     drain: bool = False
     """Put a member into HA maintenance before its rebuild, unless the rebuild sets it."""
+    sign_in: bool = True
+    """The accounts of the cluster can sign in to provd."""
     snapshots: bool = True
     """Take a snapshot of each member daily and after each operation."""
     archive_limit: Size = 4 << 30

@@ -22,6 +22,7 @@ AT_ONCE = (
     "install.filesystem",
     "install.raid",
     "identity",
+    "proxmox.sign_in",
 )
 """Like server types and notification targets, they apply when they are saved."""
 WHEN_IDLE = (
