@@ -23,7 +23,7 @@ from provd.cluster.ssh.member_keys import MemberKeys
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.affinity import read_displaced
 from provd.cluster.status.fencing import Fencing, read_fencing
-from provd.cluster.status.machine import Machine, describe_command, parse_description
+from provd.cluster.status.machine import Machine, describe_command, parse_machine
 from provd.cluster.status.migrations import read_migrations
 from provd.cluster.status.survey import (
     read_cluster,
@@ -104,8 +104,11 @@ class ClusterAdmin:
             if member.is_root:
                 return await member.add_node(name, options)
         done = await self.run(join_commands.addnode_command(name, options), avoid=name)
-        conf, authkey = (b64decode(line) for line in done.stdout.split()[-2:])
-        return CorosyncFiles(conf=conf, authkey=authkey)
+        with suppress(ValueError):
+            conf, authkey = map(b64decode, done.stdout.split("\n")[-2:])
+            if conf and authkey:
+                return CorosyncFiles(conf=conf, authkey=authkey)
+        raise ClusterFailed(f"the cluster has added {name}, but did not send corosync.conf and its key")
 
     async def compare_certificate(self, name: str, address: IPAddress, password: Secret | None) -> None:
         """Check the certificate of the new member `name`.
@@ -249,7 +252,7 @@ class ClusterAdmin:
         """What the running system of a member reports about its machine. None: provd could not log in."""
         with suppress(SshFailed), trio.move_on_after(LOGIN_SECONDS):
             async with self.open_node(name) as session:
-                return parse_description((await session.run(describe_command())).stdout)
+                return parse_machine(await session.run(describe_command()))
         return None
 
     async def read_file(self, path: str) -> bytes:

@@ -33,5 +33,8 @@ def parse_degraded(done: Completed) -> tuple[str, ...]:
     if done.exit_status != 0 or "end" not in lines:
         raise ClusterFailed(one_line(done.stderr.strip()) or "the reply is incomplete")
     rows = (row for line in lines if len(row := line.split(" ", 2)) == 3 and row[0] in _NOUNS)
-    found = (one_line(f"{_NOUNS[kind]} {name} is {state.lower()}") for kind, state, name in rows)
+    found = (
+        one_line(f"{_NOUNS[kind]} {name} is {state.lower() or 'in an unknown state'}")
+        for kind, state, name in rows
+    )
     return tuple(dict.fromkeys(found))

@@ -9,7 +9,7 @@ import trio
 from attrs import evolve, frozen
 
 from provd.cluster.access import ClusterAccess
-from provd.cluster.status.machine import describe_command, parse_description
+from provd.cluster.status.machine import describe_command, parse_machine
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.cluster.status.risks import parse_risks, risks_command
 from provd.domain.activity import Event, Level, NewActivity
@@ -167,7 +167,9 @@ class RegularSnapshots:
         if node is None or not node.online:
             raise ClusterFailed(f"{host.hostname} is not online in the cluster")
         async with admin.open_node(node.name) as session:
-            machine = parse_description((await session.run(describe_command())).stdout)
+            machine = parse_machine(await session.run(describe_command()))
+            if machine.unread:
+                raise ProfileFailed(f"provd could not read the disks of {node.name}: {machine.unread}")
             if not machine.identity.has(host.mac):
                 raise ProfileFailed(f"the node {node.name} has no network card with the address {host.mac}")
             risks = parse_risks(await session.run(risks_command(node.name)))

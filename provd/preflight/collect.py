@@ -146,6 +146,7 @@ class Preflight:
             facts,
             machine=machine.identity if machine is not None else None,
             contents=machine.contents if machine is not None else {},
+            disks_unread=machine.unread if machine is not None else "",
             backups=machine.backups if machine is not None else 0,
             lookup=lookup,
             still_member=still_member,

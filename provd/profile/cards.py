@@ -10,10 +10,10 @@ from contextlib import suppress
 from attrs import frozen
 
 from provd.cluster.ssh.shell import shell
-from provd.domain.errors import Invalid
+from provd.domain.errors import Invalid, ProfileFailed
 from provd.domain.hosts import Mac
 from provd.domain.machines.hardware import hardware_name
-from provd.profile.scripts import Run
+from provd.profile.scripts import Run, cause
 
 # A bond replaces the addresses of its cards.
 _READ = """\
@@ -22,7 +22,7 @@ for device in "$r"/sys/class/net/*/device; do
     [ -e "$device" ] || continue
     card="${device%/device}"
     name="${card##*/}"
-    udevadm info --query=property --path="/sys/class/net/$name"
+    udevadm info --query=property --path="/sys/class/net/$name" || exit
     echo "INTERFACE=$name"
     echo "MAC=$(cat "$card/bonding_slave/perm_hwaddr" 2>/dev/null || cat "$card/address")"
     ! grep -qsxF "Name=$name" "$r"/etc/systemd/network/*.link "$r"/usr/local/lib/systemd/network/*.link \\
@@ -47,8 +47,11 @@ class Card:
 
 
 async def read_cards(run: Run) -> Sequence[Card]:
-    cards = []
-    for paragraph in (await run(shell(_READ))).stdout.split("\n\n"):
+    """Raises `ProfileFailed`."""
+    done, cards = await run(shell(_READ)), []
+    if done.exit_status != 0:
+        raise ProfileFailed(f"its network cards could not be read: {cause(done)}")
+    for paragraph in done.stdout.split("\n\n"):
         udev = dict(line.partition("=")[::2] for line in paragraph.splitlines())
         with suppress(Invalid, KeyError):  # It is no Ethernet card.
             name, mac = hardware_name(udev["INTERFACE"]), Mac.parse(udev["MAC"])

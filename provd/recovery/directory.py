@@ -60,7 +60,7 @@ async def put_copy(directory: Path, copy: Path, keyed_at: datetime) -> bool:
 
 def is_remote(directory: Path, mounts: str) -> bool:
     """A second disk, or a directory that a container gets from its node, dies with the machine."""
-    rows = [line.split() for line in mounts.splitlines()]
+    rows = [line.split(" ") for line in mounts.splitlines()]
     kinds = {Path(row[1].replace(r"\040", " ")): row[2] for row in rows}
     kind = next((kinds[one] for one in (directory, *directory.parents) if one in kinds), "")
     return REMOTE.fullmatch(kind) is not None

@@ -49,7 +49,8 @@ if said="$(planned -q -s dist-upgrade 2>&1)"; then
 else
     errors apt_error "$said"
 fi
-dpkg --audit 2>&1 | sed -n 's/^ \\([^ ][^ ]*\\).*/unfinished \\1/p'
+said="$(dpkg --audit 2>&1)" || [ $? = 1 ] || echo "apt_error dpkg --audit failed"
+printf '%s\\n' "$said" | sed -n 's/^ \\([^ ][^ ]*\\).*/unfinished \\1/p'
 apt-get indextargets --no-release-info --format '$(COMPONENT)' | sort -u | say component
 apt-get indextargets --no-release-info --format '$(RELEASE) $(SITE)' | sort -u | say suite
 sed -n 's/^VERSION_CODENAME=/codename /p' "$r/etc/os-release" 2>/dev/null | tr -d '"'

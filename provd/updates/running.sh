@@ -18,7 +18,9 @@ else
     echo "unread its storages"
 fi
 
-corosync-cfgtool -s 2>/dev/null |
+# It can also fail because a link is down.
+links="$(corosync-cfgtool -s 2>/dev/null)" || case "$links" in *LINK*) ;; *) echo "unread its corosync links" ;; esac
+printf '%s\n' "$links" |
     awk '$1 == "LINK" { link = $3 } $NF == "connected" { print "working corosync link " link }' | sort -u
 ! voters 2>/dev/null | grep -qF '(local)' || echo "working the vote of the QDevice"
 
@@ -36,8 +38,8 @@ for link in "$r"/sys/class/net/*; do
     fi
 done
 
-# The storages have those in /mnt/pve, and a backup has those in /mnt/vzsnap.
-awk '$2 !~ /^\/(proc|sys|dev|run|tmp|var\/tmp|snap|mnt\/(pve|vzsnap[0-9]*)|var\/lib\/(lxc|docker|containers|kubelet))(\/|$)/ &&
+# The storages have those in /mnt/pve, and a backup has those in /mnt/vzsnap. The source of a mount can be empty.
+awk -F '[ ]' '$2 !~ /^\/(proc|sys|dev|run|tmp|var\/tmp|snap|mnt\/(pve|vzsnap[0-9]*)|var\/lib\/(lxc|docker|containers|kubelet))(\/|$)/ &&
     $2 !~ /\/((sub|base)vol-[0-9]|\.zfs\/)/ && $3 !~ /^(tmpfs|overlay|nsfs)$/ { print "working mount " $2 }' \
     "$r/proc/mounts" 2>/dev/null | sort -u
 

@@ -124,3 +124,9 @@ def test_a_key_blocks_unless_it_comes_back(restore, saved, result):
     restoration = Restoration(present=system("key"), plan=Plan(system(saved), restore))
     facts = evolve(READ, risks=Risks(keys={"data": "/root/key"}), restoration=restoration)
     assert old_system.keys(facts).result is result
+
+
+def test_disks_that_could_not_be_read_block_with_the_reason():
+    check = old_system.system(evolve(READ, contents={}, disks_unread="`pvs` failed"))
+    assert check.result is Result.UNKNOWN
+    assert "`pvs` failed" in check.message

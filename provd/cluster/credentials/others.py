@@ -42,10 +42,13 @@ async def find_others(session: Session, own: ClusterCredentials) -> Others:
     done = await session.run(commands.list_access_command(user))
     if done.exit_status != 0:
         raise ClusterFailed(f"{session.peer} could not list users and keys: {done.last_lines}")
+    users = re.findall(rf'"userid": *"({_USER})"', done.stdout)
+    if user in users and "unread tokens" in done.stdout.splitlines():
+        raise ClusterFailed(f"{session.peer} could not list the tokens of {user}")
     # Each provd in a container has a token of the same user.
     ids = re.findall(r"^token (\S+)$", done.stdout, re.MULTILINE) if re.fullmatch(_USER, user) else []
     return Others(
-        users=[one for one in re.findall(rf'"userid": *"({_USER})"', done.stdout) if one != user],
+        users=[one for one in users if one != user],
         tokens=[f"{user}!{one}" for one in ids if one != stem and not one.startswith(f"{stem}-")],
         keys={body: name for body, name in _KEY.findall(done.stdout) if not own.key or body != own.key.body},
     )

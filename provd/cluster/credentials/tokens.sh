@@ -3,7 +3,8 @@
 
 # token_ids USER
 token_ids() {
-    pveum user token list "$1" --output-format json 2>/dev/null | grep -o '"tokenid": *"[^"]*"' | cut -d '"' -f 4
+    tokens="$(pveum user token list "$1" --output-format json 2>/dev/null)" || return
+    printf '%s\n' "$tokens" | grep -o '"tokenid": *"[^"]*"' | cut -d '"' -f 4
 }
 
 # remove_token USER ID

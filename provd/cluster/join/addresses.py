@@ -9,6 +9,7 @@ from contextlib import suppress
 from ipaddress import ip_interface
 
 from provd.cluster.changes import ClusterAdmin
+from provd.cluster.replace.remains import output_of
 from provd.cluster.ssh.shell import shell
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.links import link_names, literal
@@ -37,7 +38,8 @@ printf '\\n%s %s\\n' "$1" "$2" >>"${PROVD_ROOT:-}/etc/hosts"
 
 
 async def read_addresses(session: Session) -> Sequence[IPInterface]:
-    output = (await session.run(shell("ip -o address"))).stdout
+    """Raises `ClusterFailed`."""
+    output = await output_of(session.run, shell("ip -o address"))
     found = []
     for text in re.findall(r" inet6? (\S+) .*scope (?:global|site)", output):
         with suppress(ValueError):

@@ -143,6 +143,8 @@ class ClusterJoin:
         names = await resolve_names(self._admin, cluster, hostname, context.password)
         links = fit_links(cluster, hostname, addresses, names)
         check = await session.run(commands.check_command(links.values()))
+        if check.exit_status != 0:
+            raise JoinFailed(f"provd could not check whether {hostname} can join: {check.last_lines}")
         if check.stdout:
             raise JoinFailed(f"{hostname} cannot join: {'; '.join(check.stdout.splitlines())}")
         request = {f"link{number}": str(address) for number, address in links.items()}

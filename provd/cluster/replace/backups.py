@@ -49,10 +49,10 @@ async def read_backups(run: Run, storage: str, vmids: Collection[int]) -> Sequen
             volume=volume,
             kind="qemu" if (name[1] or name[3]) in ("qemu", "vm") else "lxc",
             vmid=int(name[2] or name[4]),
-            at=datetime.fromtimestamp(int(seconds), UTC),
-            defect=_defect(size, state),
+            at=datetime.fromtimestamp(int(seconds or 0), UTC),
+            defect=_defect(size, state) if seconds else "its time is unknown",
         )
-        for seconds, size, state, volume in re.findall(r"(?m)^([0-9]{1,10})\t(.*)\t(.*)\t(.*)$", output)
+        for seconds, size, state, volume in re.findall(r"(?m)^([0-9]{0,10})\t(.*)\t(.*)\t(.*)$", output)
         if (name := _NAME.match(volume))
     ]
 

@@ -25,7 +25,7 @@ mv -f "$keys.provd-new" "$keys" || exit
 grep -qi " name: $name\\$" "$pve/corosync.conf" || rm -f "$pve/nodes/$name"/pve-ssl.*
 """
 
-_ROOT_KEY = 'cut -d " " -f 2 "${PROVD_ROOT:-}/root/.ssh/id_rsa.pub"'
+_ROOT_KEY = 'file="${PROVD_ROOT:-}/root/.ssh/id_rsa.pub"; [ ! -e "$file" ] || cut -d " " -f 2 "$file"'
 
 # On a member. `pveceph mon destroy` works only on the monitor's own node, and `create` refuses a name or an
 # address that ceph.conf still has (pve-manager 9.2, API2/Ceph/MON.pm and MDS.pm). Only the monitor map has

@@ -64,8 +64,10 @@ async def remove_and_verify(context: OperationContext, ssh: HostSsh) -> None:
 
     async def remove(session: Session) -> None:
         await session.run(remove_key_command(ssh.key.body))
-        files = (await session.run(find_key_command(ssh.key.body))).stdout.split()
-        if files:
+        found = await session.run(find_key_command(ssh.key.body))
+        if found.exit_status != 0:
+            raise JoinFailed(f"provd could not verify that its temporary key is gone: {found.last_lines}")
+        if files := found.stdout.split():
             raise JoinFailed(
                 f"{context.operation.hostname} is ready, but provd's temporary key is still in "
                 f"{', '.join(files)}: remove the line that contains {ssh.key.body[:24]}… there"

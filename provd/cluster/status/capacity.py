@@ -45,6 +45,8 @@ async def read_capacities(
             try:
                 async with open_node(node) as session:
                     done = await session.run(shell(_ASK, *snippets.values(), *paths))
+                if done.exit_status != 0:
+                    raise ClusterFailed(done.last_lines or "its reply is incomplete")
                 found[node] = parse_capacity(done.stdout, snippets, paths)
             except (ClusterFailed, SshFailed) as exc:
                 found[node] = str(exc)

@@ -4,7 +4,8 @@ import re
 from enum import Enum, auto
 
 from provd.cluster.api.member import Member
-from provd.cluster.api.responses import rows
+from provd.cluster.api.responses import unexpected
+from provd.cluster.status.survey_parse import ha_rows
 
 # The second form is that of releases before 9.2. An empty node in maintenance has closed its watchdog.
 _WATCHED = re.compile(r"watchdog active|\(active, (?!watchdog)")
@@ -27,7 +28,9 @@ async def read_fencing(member: Member, node: str) -> Fencing:
     Raises `ClusterFailed`.
     """
     path = "/cluster/ha/status/current"
-    found = rows(await member.get(path), f"{member.name}{path}")
+    found = ha_rows(await member.get(path), f"{member.name}{path}")
+    if any(row["type"] in ("master", "lrm") and not row.get("status") for row in found):
+        raise unexpected(f"{member.name}{path}", "a manager without a status")
     state = next((row.get("armed-state") for row in found if row.get("type") == "fencing"), None)
     watched = [row for row in found if _WATCHED.search(str(row.get("status")))]
     if state == "disarmed":

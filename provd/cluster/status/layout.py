@@ -44,11 +44,14 @@ properties() {
 }
 partitions() {
     for part in "$r"/sys/class/block/*/partition; do
+        [ -e "$part" ] || continue
         part="${part%/partition}"
-        echo "${part##*/}" $(cat "$part/start" "$part/size")
+        extent="$(cat "$part/start" "$part/size")" || return
+        echo "${part##*/}" $extent
     done
 }
 line PARTITIONS partitions
+partitions >/dev/null || echo "UNREAD=cat /sys/class/block/*/size"
 case "$filesystem" in
     zfs)
         dataset="$(findmnt --noheadings --output SOURCE /)"

@@ -18,23 +18,33 @@ from provd.domain.hosts import Mac
 from provd.domain.installation.layout import Layout
 from provd.domain.machines.hardware import Disk, Link, hardware_name
 from provd.domain.machines.identity import Identity, real_serials, real_uuid
+from provd.domain.text.wording import listed
+from provd.system.ssh import Completed
 
 OWN_DIRECTORIES = ("/boot", "/boot/efi", "[SWAP]")
 EFI_PARTITION = ("vfat", "", "")
 """Not mounted on systems with ZFS."""
 
 # One paragraph each for the firmware, every network card and every disk. A bond replaces the addresses of its
-# cards.
+# cards. A line with UNREAD names a program that has failed.
 _DESCRIBE = """\
 r="${PROVD_ROOT:-}"
 for name in product_uuid product_name product_serial board_serial chassis_serial; do
-    echo "$name=$(cat "$r/sys/class/dmi/id/$name" 2>/dev/null | tr '\\r\\n' '  ')"
+    printf '%s=%s\\n' "$name" "$(cat "$r/sys/class/dmi/id/$name" 2>/dev/null | tr '\\r\\n' '  ')"
 done
-echo "ROOT=$(findmnt --noheadings --output SOURCE /)"
-echo "BACKUPS=$(find "$r/var/lib/vz/dump" -name 'vzdump-*' ! -name '*.log' ! -name '*.notes' \\
-    ! -name '*.protected' 2>/dev/null | wc -l)"
+records() {
+    key=$1; shift
+    said="$("$@")" || echo "UNREAD=$1"
+    printf '%s=%s\\n' "$key" "$(printf %s "$said" | tr '\\n' ';')"
+}
+records ROOT findmnt --noheadings --output SOURCE /
+if [ -e "$r/var/lib/vz/dump" ]; then
+    dots="$(find -H "$r/var/lib/vz/dump" -name 'vzdump-*' ! -name '*.log' ! -name '*.notes' \\
+        ! -name '*.protected' -printf .)" || echo UNREAD=find
+    echo "BACKUPS=${#dots}"
+fi
 echo "BACKUPS_ON=$(findmnt --noheadings --output SOURCE --target /var/lib/vz/dump 2>/dev/null)"
-echo "VOLUME_GROUPS=$(pvs --noheadings --options pv_name,vg_name 2>/dev/null | tr '\\n' ' ')"
+! command -v pvs >/dev/null || records VOLUME_GROUPS pvs --noheadings --options pv_name,vg_name
 """
 _ZFS_LABEL = files("provd.live_system").joinpath("guest/zfs-label.sh").read_text()
 _DEVICES = """\
@@ -50,8 +60,12 @@ for device in "$r"/sys/class/block/[!fs]*/device "$r"/sys/class/block/sd*/device
     echo
     echo "SECTORS=$(cat "$disk/size")"
     echo "ROTATIONAL=$(cat "$disk/queue/rotational")"
-    udevadm info --query=property --name="/dev/${disk##*/}"
-    echo "CONTENT=$(lsblk --pairs --output NAME,FSTYPE,LABEL,MOUNTPOINT "/dev/${disk##*/}" | tr '\\n' ' ')"
+    if ! udevadm info --query=property --name="/dev/${disk##*/}"; then
+        # The hidden paths of an NVMe disk have no device file.
+        [ ! -e "$r/dev/${disk##*/}" ] || echo UNREAD=udevadm
+        continue
+    fi
+    records CONTENT lsblk --pairs --output NAME,FSTYPE,LABEL,MOUNTPOINT "/dev/${disk##*/}"
     echo "ROOT_POOL=$(lsblk --raw --output KNAME,FSTYPE,LABEL "/dev/${disk##*/}" |
         sed -n 's/ zfs_member rpool$//p' | while read -r part; do pool_member "$r/dev/$part"; done | xargs)"
 done
@@ -72,6 +86,16 @@ class Machine:
     backups: int = 0
     """How many backups of guests are on the file systems of the running system."""
     layout: Layout | None = None
+    unread: str = ""
+    """Why provd does not know what is on its disks. Then it only has an identity."""
+
+
+def parse_machine(done: Completed) -> Machine:
+    """A description that has ended early lacks disks."""
+    machine = parse_description(done.stdout)
+    if done.exit_status != 0:
+        return Machine(machine.identity, {}, unread=f"its description ended with status {done.exit_status}")
+    return machine
 
 
 def parse_description(output: str) -> Machine:
@@ -89,12 +113,13 @@ def parse_description(output: str) -> Machine:
         links=tuple(_links(devices)),
         disks=tuple(disk for disk in disks if disk.device),
     )
-    groups = firmware.get("VOLUME_GROUPS", "").split()
-    names = dict(zip(groups[::2], groups[1::2], strict=False))
+    if failed := _failed_programs(firmware, devices):
+        return Machine(identity, {}, unread=f"{listed(failed)} failed")
+    names = _volume_groups(firmware.get("VOLUME_GROUPS", ""))
     root, place = firmware.get("ROOT", ""), firmware.get("BACKUPS_ON", "")
     root_pool = root.partition("/")[0]
     same_group = root.startswith("/dev/mapper/") and place.partition("-")[0] == root.partition("-")[0]
-    erased = place == root or same_group or (root_pool and place.partition("/")[0] == root_pool)
+    erased = place in (root, "") or same_group or (root_pool and place.partition("/")[0] == root_pool)
     members = firmware.get("MEMBERS", "").split(";")  # lsblk shows only one device of a btrfs as mounted.
     # A disk that has left the root pool, or is from an older one, has the same label.
     in_pool = pool_disks(firmware.get("POOL", ""), identity.disks)
@@ -108,6 +133,20 @@ def parse_description(output: str) -> Machine:
     marked = [evolve(one, system=RUNNING_SYSTEM in contents.get(one.device, ())) for one in identity.disks]
     layout = parse_layout(firmware, marked) if any(disk.system for disk in marked) else None
     return Machine(identity, contents, int(firmware.get("BACKUPS") or 0) if erased else 0, layout)
+
+
+def _failed_programs(firmware: Mapping[str, str], devices: Sequence[Mapping[str, str]]) -> list[str]:
+    """A card reader without a card holds nothing. A system without physical volumes needs no pvs."""
+    failed = {one["UNREAD"] for one in (firmware, *devices) if "UNREAD" in one and one.get("SECTORS") != "0"}
+    if "VOLUME_GROUPS" not in firmware and any('"LVM2_member"' in one.get("CONTENT", "") for one in devices):
+        failed.add("pvs")
+    return sorted(f"`{hardware_name(one)}`" for one in failed)
+
+
+def _volume_groups(text: str) -> Mapping[str, str]:
+    """By the name that lsblk has for the physical volume, also in /dev/mapper. A spare one has no group."""
+    rows = (record.strip().partition(" ") for record in text.split(";"))
+    return {path.rpartition("/")[2]: group.strip() for path, _, group in rows}
 
 
 def _disk(device: Mapping[str, str]) -> Disk:
@@ -135,11 +174,11 @@ def _file_systems(
         if (
             mounted == "/"
             or (kind == "btrfs" and name in members)
-            or (kind == "zfs_member" and label == root_pool)
+            or (kind == "zfs_member" and label and label == root_pool)
         ):
             yield RUNNING_SYSTEM
         elif kind == "LVM2_member":
-            yield content(kind, groups.get(f"/dev/{name}", ""))
+            yield content(kind, groups.get(name, ""))
         elif kind in KINDS:
             yield content(kind, label)
         elif mounted not in OWN_DIRECTORIES and (kind, label, mounted) != EFI_PARTITION:

@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 from attrs import evolve, frozen
 
 from provd.cluster.api.responses import parse, rows, unexpected
+from provd.cluster.replace.remains import output_of
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.affinity import RuleRow, StatusRow, affinities
 from provd.cluster.status.capacity import OpenNode, read_capacities
@@ -152,7 +153,7 @@ def _with_underscores(row: Mapping[str, object]) -> Mapping[str, object]:
 async def read_migrations(open_node: OpenNode, node: str, guests: Sequence[Guest]) -> Migrations:
     """All that is needed to place these guests of `node`. Raises `ClusterFailed` and `SshFailed`."""
     async with open_node(node) as session:
-        answers = Answers((await session.run(migrations_command(node, guests))).stdout, node)
+        answers = Answers(await output_of(session.run, migrations_command(node, guests)), node)
     found = parse_migrations(answers, guests)
     folders = {row.storage: row.snippets for row in answers.table(PathRow, _STORAGES)}
     snippets = {}

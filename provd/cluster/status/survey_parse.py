@@ -241,7 +241,7 @@ def parse_qdevice(data: object, nodes: int, asked: str) -> tuple[int, bool]:
     if not device:
         return 0, True
     algorithm, state = device.get("Algorithm"), device.get("State")
-    if not isinstance(algorithm, str) or not isinstance(state, str):
+    if not algorithm or not isinstance(algorithm, str) or not isinstance(state, str):
         raise unexpected(asked, "a QDevice without algorithm or state")
     last_man = "last man" in algorithm.lower() or "lms" in algorithm.lower()
     return (max(nodes - 1, 1) if last_man else 1), state.strip().lower() == "connected"
@@ -302,9 +302,17 @@ def parse_disks(data: object, asked: str) -> tuple[Disk, ...]:
     )
 
 
+def ha_rows(data: object, asked: str) -> list[dict[str, Any]]:
+    """The rows of `/cluster/ha/status/current`. One without a type could be a service."""
+    found = rows(data, asked)
+    if not all(row.get("type") for row in found):
+        raise unexpected(asked, "a row without a type")
+    return found
+
+
 def parse_ha_services(data: object, asked: str) -> tuple[HaService, ...]:
     """Parse `/cluster/ha/status/current`."""
-    found = [parse(ServiceRow, row, asked) for row in rows(data, asked) if row.get("type") == "service"]
+    found = [parse(ServiceRow, row, asked) for row in ha_rows(data, asked) if row["type"] == "service"]
     return tuple(HaService(sid=row.sid, node=row.node, state=_state(row)) for row in found)
 
 
@@ -377,7 +385,7 @@ def parse_tasks(data: object, online: Collection[str], asked: str) -> tuple[Task
     return tuple(
         Task(node=row.node, kind=row.type, subject=row.id)
         for row in found
-        if not row.endtime and row.node in online and row.type not in CONSOLES
+        if not row.endtime and row.node in (*online, "") and row.type not in CONSOLES
     )
 
 

@@ -16,9 +16,9 @@ from provd.system.ssh import Completed
 # This needs neither apt nor valid sources. dpkg ends each paragraph with an empty line.
 _INSTALLED = """\
 awk '
-    /^Package:/ { name = source = $2 }
+    /^Package:/ { name = source = $2; version = "" }
     /^Status:/ { wish = $2; state = $4 }
-    /^Source:/ { source = $2 }
+    /^Source:/ && NF > 1 { source = $2 }
     /^Version:/ { version = $2 }
     /^$/ { if (state ~ /^(installed|triggers-)/) print name, version, source, wish; state = "" }
 ' "${PROVD_ROOT:-}/var/lib/dpkg/status"
@@ -51,6 +51,13 @@ async def read_versions(member: Member, node: str) -> Versions:
     versions = {row.Package: row.OldVersion for row in found if row.CurrentState == "Installed"}
     if not versions.get("pve-manager"):
         raise ClusterFailed(f"{asked} does not list pve-manager")
+    return _complete(versions, asked)
+
+
+def _complete(versions: Versions, asked: str) -> Versions:
+    """An empty version would count as older than any other."""
+    if unknown := [name for name, version in versions.items() if not version]:
+        raise ClusterFailed(f"{asked} lists no version of {', '.join(unknown)}")
     return versions
 
 
@@ -60,12 +67,12 @@ def installed_command() -> str:
 
 def parse_installed(done: Completed) -> Installed:
     """Raises `ClusterFailed`."""
-    found = [words for line in done.stdout.splitlines() if len(words := one_line(line).split()) == 4]
+    found = [words for line in done.stdout.splitlines() if len(words := one_line(line).split(" ")) == 4]
     versions = {name: version for name, version, _, _ in found}
     if done.exit_status != 0 or "pve-manager" not in versions:
         raise ClusterFailed(one_line(done.stderr) or "dpkg does not list pve-manager as installed")
     return Installed(
-        versions=versions,
+        versions=_complete(versions, "dpkg"),
         sources={name: source for name, _, source, _ in found},
         held=frozenset(name for name, _, _, wish in found if wish == "hold"),
     )

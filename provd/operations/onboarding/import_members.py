@@ -152,6 +152,8 @@ class MemberImporter:
             raise ClusterFailed("provd could not log in with its SSH key")
         if running is not None and not running.identity.links:
             running = None
+        if running is not None and running.unread:
+            raise ClusterFailed(f"provd could not read its disks: {running.unread}")
         links = running.identity.links if running is not None else known.machine.links
         registered = self.fleet.store.read(lambda db: hosts.find_by_mac(db, [one.mac for one in links]))
         card = (

@@ -159,7 +159,7 @@ async def _wanted(context: Context) -> Sequence[StoredGuest]:
 
 async def _stopped(context: Context, guests: Sequence[StoredGuest]) -> Sequence[StoredGuest]:
     words = (word for one in guests for word in ("pct" if one.kind == "lxc" else "qm", str(one.vmid)))
-    stopped = (await context.run(shell(_STOPPED, *words))).stdout.split()
+    stopped = (await remains.output_of(context.run, shell(_STOPPED, *words))).split()
     return [one for one in guests if str(one.vmid) in stopped]
 
 

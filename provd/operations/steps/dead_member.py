@@ -8,6 +8,7 @@ from attrs import evolve
 
 from provd.cluster.replace import commands
 from provd.cluster.replace.corosync_key import catch_up, renew_key, uses_key
+from provd.cluster.replace.remains import output_of
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.recognition import MemberMachine
 from provd.domain.cluster.replacement import FormerHost, NewMachine, Replacement
@@ -240,7 +241,7 @@ async def _revoke_keys(context: Context) -> str:
 async def _root_key(context: Context, member: str) -> str:
     with trio.move_on_after(COMMAND_SECONDS):
         async with context.services.admin.open_node(member) as session:
-            return (await session.run(commands.root_key_command())).stdout.strip()
+            return (await output_of(session.run, commands.root_key_command())).strip()
     raise ClusterFailed(f"{member} does not answer over SSH")
 
 

@@ -7,7 +7,7 @@ from functools import partial
 import trio
 from attrs import evolve
 
-from provd.cluster.status.machine import describe_command, parse_description
+from provd.cluster.status.machine import describe_command, parse_machine
 from provd.domain.activity import Event
 from provd.domain.errors import CannotInstall, DeadlinePassed, Incomplete
 from provd.domain.installation.selftest import SelftestRecord
@@ -97,7 +97,7 @@ async def _start_installer(context: Context) -> None:
 async def _verify(context: Context) -> str:
     test = record_of(context).test
     with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
-        layout = parse_description((await context.run(describe_command())).stdout).layout
+        layout = parse_machine(await context.run(describe_command())).layout
         found = proof.parse_installed(await context.run(proof.installed_command(test)), layout)
     digest = await trio.to_thread.run_sync(machine.data_digest, test.vm)
     if faults := list(proof.faults(test, found, digest)):

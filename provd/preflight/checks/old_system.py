@@ -49,7 +49,7 @@ def _unread(facts: Facts, risks: Risks | str) -> str:
     if facts.machine is None:
         return "it did not describe its hardware"
     if not any(RUNNING_SYSTEM in contents for contents in facts.contents.values()):
-        return "it reported no disk with its running system"
+        return facts.disks_unread or "it reported no disk with its running system"
     guests = facts.survey.guests if isinstance(facts.survey, Survey) else None
     if guests is not None and (hidden := risks.guests - {guest.vmid for guest in guests}):
         return f"the cluster does not list its guests {listed([str(vmid) for vmid in sorted(hidden)])}"

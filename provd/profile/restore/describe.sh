@@ -61,7 +61,8 @@ done >"$d/cards"
 tunnelled >"$d/tunnelled"
 
 if runs_ceph; then # Every node has the program.
-    ceph --version | sed 's/.*) \([a-z]*\) .*/\1/'
+    must ../ceph ceph --version
+    sed -n 's/.*) \([a-z]*\) .*/\1/p' "$d/../ceph" | grep . || { echo "ceph did not report its release" >&3; exit 1; }
     ls -d var/lib/ceph/m??/ceph-* | cut -d / -f 4,5 |
         sed "s|/ceph-$(hostname)\$||; s|^mds/ceph-|mds.|; s|/.*||" | sort -u
 fi >"$d/ceph"
@@ -87,8 +88,9 @@ node="etc/pve/nodes/$(hostname | cut -d . -f 1)"
 [ ! -d "$node" ] || must files find "$node" -ignore_readdir_race -maxdepth 1 -type f -printf '%s %p\0'
 
 case "$1" in running | restored)
-    ip -o address >"$d/addresses"
-    corosync-cfgtool -s >"$d/links"
+    ip -o address >"$d/addresses" || echo addresses >>"$d/unread"
+    corosync-cfgtool -s >"$d/links" || grep -q LINK "$d/links" || [ ! -e etc/corosync/corosync.conf ] ||
+        echo corosync >>"$d/unread"
     timeout 40 pvesm status >"$d/storages" || echo storages >>"$d/unread"
     systemctl list-units --plain --no-legend --state=active --type=service,timer >"$d/units" || echo units >>"$d/unread"
     systemctl list-unit-files --no-legend --state=disabled --type=service,timer,socket >"$d/disabled"

@@ -244,7 +244,7 @@ def volumes(plan: Plan) -> Iterator[tuple[str, Thing]]:
     """The datasets and logical volumes, mounted or not."""
     old, devices = plan.old, mounts.Devices.of(plan.old)
     own = Thing("datasets and volumes that the installer creates", Fate.BACK, is_usual=True)
-    rows = (line.split("\t") for line in old.lines("provd/datasets"))
+    rows = (line.split("\t") for line in old.read("provd/datasets").splitlines())
     for name, kind, used, in_snapshots, is_mounted in (row for row in rows if len(row) == 5):
         if not devices.is_erased(name):
             continue

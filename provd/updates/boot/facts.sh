@@ -27,7 +27,7 @@ lost_modules() {
         while read -r module origin users; do
             # A module that has been renamed keeps its name as an alias.
             one_of "$module" "$shadowed" || ! one_of "$(echo "$module" | modules_for -S "$kernel")" "$available" || continue
-            awk -v type="$module" '$3 == type { exit 1 }' "$r/proc/mounts" 2>/dev/null
+            awk -F '[ ]' -v type="$module" '$3 == type { exit 1 }' "$r/proc/mounts" 2>/dev/null
             [ $? != 1 ] || one_of "$(echo "fs-$module" | modules_for -S "$kernel")" "$available" || echo "mounted $module"
             echo "lost $module $origin $users"
             for device in "$r/sys/module/$module"/drivers/*/*; do

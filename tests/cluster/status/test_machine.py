@@ -100,7 +100,7 @@ PARTITION = 'NAME="{}" FSTYPE="{}" LABEL="{}" MOUNTPOINT="{}" '
 def test_names_what_is_on_a_disk(root: str, partitions: list[tuple[str, ...]], contents: list[str]) -> None:
     """From what lsblk, pvs and findmnt report."""
     output = (
-        f"ROOT={root}\nVOLUME_GROUPS=  /dev/sda3 pve /dev/sda4 ceph-1f2e \n\nDEVNAME=/dev/sda\n"
+        f"ROOT={root}\nVOLUME_GROUPS=  /dev/sda3 pve;  /dev/sda4 ceph-1f2e \n\nDEVNAME=/dev/sda\n"
         f"CONTENT={''.join(PARTITION.format(*partition) for partition in partitions)}\n"
     )
     assert list(parse_description(output).contents["/dev/sda"]) == contents
