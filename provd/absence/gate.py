@@ -7,7 +7,7 @@ from functools import partial
 import trio
 from attrs import evolve, frozen
 
-from provd.absence import ceph, conditions, tasks
+from provd.absence import ceph, conditions, tasks, voters
 from provd.absence.away import Away, without
 from provd.absence.facts import Absence, AbsenceFacts, Credentials, Purpose
 from provd.absence.guest_plan import plan_guests
@@ -22,7 +22,7 @@ from provd.domain.activity import Event
 from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.placement import Placement, Refusals
-from provd.domain.cluster.quorum import quorum_without
+from provd.domain.cluster.quorum import NO_VOTES, RequiredVotes, quorum_without
 from provd.domain.errors import ClusterFailed, DeadlinePassed
 from provd.domain.operations import Guests, Kind, Operation
 from provd.domain.text.wording import duration, listed
@@ -36,6 +36,8 @@ from provd.system.polling import Pauses
 ASK_SECONDS = 120.0
 """Time limit for one question to a member."""
 POLL_SECONDS = 10.0
+FRESH_SECONDS = 5.0
+"""The last look is repeated if anything after it has taken longer."""
 CEPH_SECONDS = 1800.0
 """How long Ceph may recover before the node can stop: another node may just be back from its own rebuild."""
 MIGRATION_SECONDS = 2 * 3600.0
@@ -76,6 +78,12 @@ def _as_it_is(absence: Absence, facts: AbsenceFacts) -> Absence:
     return evolve(absence, given_up=frozenset()) if is_back else absence
 
 
+@frozen
+class LastLook:
+    checks: Sequence[Check] = ()
+    votes: RequiredVotes = NO_VOTES
+
+
 @frozen(eq=False)
 class Gate:
     connection: ClusterConnection
@@ -89,35 +97,39 @@ class Gate:
         *,
         also: Callable[[], Awaitable[str | None]] | None = None,
         seconds: float = math.inf,
-    ) -> Sequence[Check]:
+    ) -> LastLook:
         """The last look: wait until no condition objects, then take the membership lock and run `begin`.
 
-        `also` returns another reason to wait. Returns the checks that have passed. Raises `DeadlinePassed`
-        after `seconds`, which begin again as long as a task runs.
+        `also` returns another reason to wait. Raises `DeadlinePassed` after `seconds`, which begin again as
+        long as a task runs.
         """
         absence = evolve(absence_of(context), is_due=True)
-        checks: Sequence[Check] = ()
+        last = LastLook()
         reason = "another operation changes the cluster"
         stayed: list[int] | None = None
 
-        async def obstacle(changing: frozenset[str]) -> str | None:
-            nonlocal checks, reason, stayed
+        async def look() -> str:
+            nonlocal last, reason, stayed
             try:
                 facts = await self._survey(context)
                 due = _as_it_is(absence, facts)
-                checks = conditions.check(due, await self._patient_reader.add_to(facts, due))
+                facts = await self._patient_reader.add_to(facts, due)
             except ClusterFailed as exc:
                 reason = str(exc)
                 raise
             stayed = [one.vmid for one in facts.guests] if facts.knows_guests else None
-            found = conditions.obstacles(checks, context.safeguards)
+            last = LastLook(conditions.check(due, facts), voters.required(due, facts))
+            found = conditions.obstacles(last.checks, context.safeguards)
             if any(one.name == tasks.NAME and one.waits for one in found):
                 patience.deadline = trio.current_time() + seconds
-            reason = (
-                " ".join(map(conditions.explained, found))
-                or (await also() if also is not None else None)
-                or ""
-            )
+            return " ".join(map(conditions.explained, found))
+
+        async def obstacle(changing: frozenset[str]) -> str | None:
+            nonlocal reason
+            if not (reason := await look()) and also is not None:
+                stale_at = trio.current_time() + FRESH_SECONDS
+                if not (reason := await also() or "") and trio.current_time() > stale_at:
+                    reason = await look()
             return reason or None
 
         def passed(change: Change) -> None:
@@ -127,7 +139,7 @@ class Gate:
 
         with trio.move_on_after(seconds) as patience:
             await self.lock.acquire(context.operation, obstacle, passed)
-            return checks
+            return last
         raise DeadlinePassed(
             f"The cluster could not do without {context.node} within {duration(seconds)}: {reason}"
         )

@@ -138,6 +138,10 @@ class Places:
         served = self.storages.get(storage.base, storage)
         return self._of_server(served.server, served.export, seen_from) if served.server else Place()
 
+    def of_address(self, address: str) -> Place:
+        """For a machine to which the other nodes connect."""
+        return self._of_server(address, "", "")
+
     def _path(self, volume: Volume) -> str:
         """Empty: it is no file, or on a storage with a file server."""
         storage = self.storages.get(volume.storage)

@@ -25,6 +25,8 @@ class Votes:
     """One is configured. The API only shows it if its service runs on the node that answers."""
     qdevice_voters: frozenset[int] = frozenset()
     """The IDs of the nodes that get its vote."""
+    qdevice_route: tuple[str, ...] = ()
+    """The name and the addresses of its server, and the first router on the way there."""
 
 
 @frozen
@@ -66,6 +68,7 @@ def parse_votes(done: Completed) -> Votes:
         spare=int(present) - int(needed),
         qdevice=bool(found["qdevice"]),
         qdevice_voters=frozenset(int(one) for one in found["voter"] if one.isdecimal()),
+        qdevice_route=tuple(dict.fromkeys(filter(None, found["route"]))),
     )
 
 

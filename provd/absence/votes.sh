@@ -7,5 +7,13 @@ LC_ALL=C corosync-quorumtool -s | sed -n 's/^Total votes: *\([0-9]*\).*/present 
 if has_qdevice; then
     echo qdevice
     voter_ids | sed 's/^/voter /'
+    host="$(qdevice_option host)"
+    if [ -n "$host" ]; then
+        echo "route $host"
+        for address in $(timeout 5 getent ahosts "$host" | awk '{ print $1 }' | sort -u); do
+            echo "route $address"
+            ip route get "$address" | sed -n 's/.* via \(inet6 \)\{0,1\}\([^ ]*\).*/route \2/p'
+        done
+    fi
 fi
 echo end

@@ -7,12 +7,14 @@ from importlib.resources import files
 from attrs import frozen
 
 from provd.cluster.ssh.shell import shell
+from provd.cluster.status.roles import FUNCTIONS
+from provd.domain.cluster.quorum import NO_VOTES, RequiredVotes
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.scripts import Run
 from provd.updates.commands import HEAD, restart_command
 from provd.updates.replies import named_facts
 
-_SCRIPT = f'{HEAD}{files(__package__).joinpath("restart.sh").read_text()}main "$@"\n'
+_SCRIPT = f'{HEAD}{FUNCTIONS}{files(__package__).joinpath("restart.sh").read_text()}main "$@"\n'
 
 
 @frozen(kw_only=True)
@@ -40,14 +42,15 @@ class Restart:
     async def running_guests(self) -> frozenset[int]:
         return _vmids((await self._call("guests"))["guests"])
 
-    async def begin(self, boot_id: str, guests: Collection[int], seconds: float) -> None:
+    async def begin(
+        self, boot_id: str, guests: Collection[int], seconds: float, votes: RequiredVotes = NO_VOTES
+    ) -> None:
         """No-op after that boot. Each guest may take `seconds`, and is never stopped hard.
 
-        If any guest still runs then, the member starts them again and stays on.
+        If any guest still runs then, or the others lack `votes`, the member starts them again and stays on.
         """
-        await self._call(
-            "begin", boot_id, self.node, _listed(guests), str(round(seconds)), restart_command(boot_id)
-        )
+        job = (self.node, _listed(guests), str(round(seconds)), restart_command(boot_id))
+        await self._call("begin", boot_id, *job, str(votes.count), _listed(votes.absent), str(votes.qdevice))
 
     async def progress(self) -> Progress:
         found = await self._call("state")

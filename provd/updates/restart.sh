@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # Restarts a member together with its guests. The job needs no connection, because provd or its router may be one of
-# those guests. $1 is a command, and $2 the name of the restart.
+# those guests. It follows roles.sh. $1 is a command, and $2 the name of the restart.
 
 d="$r/run/provd-restart-$2" kept=/var/lib/provd-start-guests
 seen="$r/run/provd-guests" # The lists of guests right after the member has started them.
@@ -17,6 +17,29 @@ running_in() {
 running_guests() { machines="$(qm list)" && containers="$(pct list)" && running_in "$machines" "$containers"; }
 
 is_disarmed() { ha-manager status 2>/dev/null | grep -q '^fencing disarmed'; }
+
+# ABSENT QDEVICE. The votes without the nodes that have those IDs. The QDevice must vote for all others.
+other_votes() {
+    corosync-quorumtool -s | awk -v absent=",0,$1," -v qdevice="$2" '
+        $1 ~ /^[0-9]+$/ && !index(absent, "," $1 ",") { votes += $2; if ($3 !~ /^A,V,/) qdevice = 0 }
+        END { print votes ? votes + qdevice : 0 }'
+}
+
+# REQUIRED ABSENT QDEVICE. Prints why not.
+has_votes() {
+    [ "$1" -gt 0 ] || return 0
+    votes="$(other_votes "$2" "$3")"
+    [ "$votes" -ge "$1" ] && return
+    echo "the others have lost a vote, and have $votes of the $1 that they need." \
+        "Bring the missing node or the QDevice back, and try again"
+    return 1
+}
+
+reaches_qdevice() {
+    host="$(qdevice_option host)" port="$(qdevice_option port)"
+    # shellcheck disable=SC2016
+    [ -n "$host" ] && timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "$host" "${port:-5403}"
+}
 
 # It keeps the start order and its delays, skips guests that run, and succeeds even if one does not start.
 start_guests() { [ -z "$2" ] || pvesh create "/nodes/$1/startall" --force 1 --vms "$2"; }
@@ -38,18 +61,28 @@ END
 # Either the job or a cancellation decides, whichever is first.
 decide() { ln -s "$1" "$d/decision" 2>/dev/null || [ "$(readlink "$d/decision")" = "$1" ]; }
 
-# NODE GUESTS SECONDS COMMAND. Prints why it has not restarted the member.
+# NODE GUESTS SECONDS COMMAND REQUIRED ABSENT QDEVICE. Prints why it has not restarted the member.
 shut_down() {
     [ ! -L "$d/decision" ] || { echo "it was cancelled" && return; }
     must_stay=true
     ! is_disarmed || must_stay=is_disarmed
+    has_votes "$5" "$6" "$7" || return
+    must_reach=true
+    if [ -n "$2" ] && [ "$7" -gt 0 ] && reaches_qdevice; then must_reach=reaches_qdevice; fi
     keep_guests "$1" "$2" || { echo "the list of its guests could not be saved" && return; }
     [ -z "$2" ] || pvesh create "/nodes/$1/stopall" --force-stop 0 --timeout "$3" --vms "$2" >&2
     left="$(running_guests)" || { echo "its guests could not be listed" && return; }
     [ -z "$left" ] || { echo "these guests did not shut down: $left" && return; }
     trial="$r/var/lib/provd-boot-trial/script"
     [ -z "$2" ] || [ ! -e "$trial" ] || sh "$trial" look_again >&2
+    # corosync keeps the vote of a QDevice for some time after a router before it has stopped.
+    if ! "$must_reach" && ! has_votes "$5" "$6" 0 >&2; then
+        echo "the others need the QDevice, which does not answer while these guests are off: $2." \
+            "Make it reachable without them, and try again"
+        return
+    fi
     "$must_stay" || { echo "HA has been armed again" && return; }
+    has_votes "$5" "$6" "$7" || return # Nothing slow may follow.
     decide restart || { echo "it was cancelled" && return; }
     sh -c "$4" 2>&1 || echo "the restart failed"
 }

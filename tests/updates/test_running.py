@@ -1,9 +1,13 @@
 """What provd records before an update, and the job on a member that restarts it."""
 
+import socket
+
 import pytest
 import trio
 
+from endtoend.recovery.faulty_programs import held
 from fake_root import FakeRoot
+from provd.domain.cluster.quorum import RequiredVotes
 from provd.updates.restart import Restart
 from provd.updates.running import parse_running, running_command
 from timeouts import TIMEOUT
@@ -95,3 +99,66 @@ async def test_a_member_stays_on_if_ha_is_armed_while_its_guests_shut_down(node)
         "/nodes/pve2/startall",
     ]
     assert not [call for call in node.calls() if "reboot" in call]
+
+
+THREE = "1 1 pve1\n2 1 pve2 (local)\n3 1 pve3\n"
+PAIR = "1 1 A,V,NMW pve1\n2 1 A,V,NMW pve2 (local)\n0 1 Qdevice\n"
+
+
+async def begin_with_votes(node, members, qdevice=0, absent=(2,)):
+    node.put("members", f"Total votes: 3\nNodeid Votes Name\n{members}")
+    node.program("corosync-quorumtool", 'cat "$PROVD_ROOT/members"')
+    restart = Restart(node.run, "1", "pve2")
+    await restart.begin("first", [100], 300, RequiredVotes(count=2, absent=absent, qdevice=qdevice))
+    return restart
+
+
+async def result_of(node, restart):
+    """Why it has refused, and what it has done with the guests."""
+    with trio.fail_after(TIMEOUT):
+        while (progress := await restart.progress()).is_busy:
+            await trio.sleep(0.05)
+    assert await restart.withdraw("first") == bool(progress.refusal)
+    calls = [call.split()[2].rpartition("/")[2] for call in node.calls() if call.startswith("pvesh")]
+    return progress.refusal, calls
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "restarts"),
+    [
+        (THREE, THREE, True),
+        (THREE, "1 1 pve1\n2 1 pve2 (local)\n", False),
+        (THREE, "1 2 pve1\n2 1 pve2 (local)\n", True),
+        (THREE, "", False),
+        (f"{THREE}14 1 in-maintenance\n", THREE, True),
+        (f"{THREE}14 1 in-maintenance\n", "1 1 pve1\n2 1 pve2\n14 1 in-maintenance\n", False),
+        (PAIR, PAIR, True),
+        (PAIR, PAIR.replace("A,V,NMW pve1", "A,NV,NMW pve1"), False),
+        (PAIR, PAIR.replace("A,V,NMW pve2", "NR pve2"), True),
+        (PAIR, PAIR.partition("\n")[2], False),
+    ],
+)
+async def test_the_votes_are_counted_after_the_guests_have_shut_down(node, before, after, restarts):
+    node.put("later", after)
+    node.program("pvesh", 'cp "$PROVD_ROOT/later" "$PROVD_ROOT/members"')
+    refusal, calls = await result_of(node, await begin_with_votes(node, before, int(before == PAIR), (2, 14)))
+    assert ("lost a vote" in refusal, calls) == (not restarts, ["stopall"] + ["startall"] * (not restarts))
+
+
+async def test_no_guest_shuts_down_if_a_vote_is_missing_already(node):
+    refusal, calls = await result_of(node, await begin_with_votes(node, "1 1 pve1\n2 1 pve2\n"))
+    assert ("have 1 of the 2" in refusal, "stopall" in calls) == (True, False)
+
+
+@pytest.mark.parametrize("goes_away", [True, False])
+async def test_a_qdevice_that_stops_with_the_guests_is_missed_before_corosync_knows(node, goes_away):
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        net = f"net {{\n host: 127.0.0.1\n port: {server.getsockname()[1]}\n }}"
+        node.put("etc/pve/corosync.conf", f"quorum {{\n device {{\n {net}\n }}\n}}\n")
+        async with held([node.root], "pvesh", "*stopall*") as reached:
+            restart = await begin_with_votes(node, PAIR, qdevice=1)
+            await reached()
+            if goes_away:
+                server.close()
+        refusal, _ = await result_of(node, restart)
+    assert "does not answer while these guests are off: 100" in refusal if goes_away else not refusal

@@ -4,6 +4,12 @@
 # has_qdevice [FILE]: whether the configuration of corosync has a QDevice.
 has_qdevice() { grep -qs '^[[:space:]]*device[[:space:]]*{' "${PROVD_ROOT:-}${1:-/etc/pve/corosync.conf}"; }
 
+# qdevice_option NAME: prints `host` or `port` of its server.
+qdevice_option() {
+    awk -v key="$1:" '/^[ \t]*net[ \t]*[{]/ { net = 1 } /[}]/ { net = 0 } net && $1 == key { print $2; exit }' \
+        "${PROVD_ROOT:-}/etc/pve/corosync.conf"
+}
+
 # corosync-quorumtool marks a member with A,V if its corosync-qdevice is alive and casts the vote.
 voters() { LC_ALL=C corosync-quorumtool -s | awk '$3 ~ /^A,V,/'; }
 voter_ids() { voters | awk '{ print $1 }'; }

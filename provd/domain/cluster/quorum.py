@@ -4,6 +4,8 @@ from collections.abc import Callable, Collection
 from enum import Enum, auto
 from functools import partial
 
+from attrs import frozen
+
 from provd.domain.cluster.cluster import Cluster
 
 
@@ -29,6 +31,20 @@ class Quorum(Enum):
     @property
     def allows_change(self) -> bool:
         return self in (Quorum.KEPT, Quorum.BRIEFLY_LOST)
+
+
+@frozen(kw_only=True)
+class RequiredVotes:
+    """What the others must still have when a node restarts."""
+
+    count: int = 0
+    absent: frozenset[int] = frozenset()
+    """The IDs of the nodes whose votes do not count, including its own."""
+    qdevice: int = 0
+    """The votes of the QDevice, if they count."""
+
+
+NO_VOTES = RequiredVotes()
 
 
 def quorum_without(

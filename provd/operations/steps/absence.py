@@ -54,7 +54,7 @@ def _hold_on_cancel(context: Context) -> Iterator[str]:
 
 async def _confirm_empty(context: Context) -> str:
     """It keeps the membership lock until the operation ends, so the next one knows that it may be off."""
-    checks = await context.services.gate.wait(context, seconds=READY_SECONDS)
+    checks = (await context.services.gate.wait(context, seconds=READY_SECONDS)).checks
     if problem := " ".join(
         one.message for one in checks if one.name in VOTES and one.result is not Result.OK
     ):

@@ -1,7 +1,7 @@
 """Each kind of operation meets each trouble twice: before its start, and just before its last look."""
 
 import re
-from contextlib import asynccontextmanager
+from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 from itertools import count
 
@@ -9,12 +9,23 @@ import pytest
 import trio
 from attrs import define, evolve, field
 
+from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.state import Guest, HaResource, Task
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
-from endtoend.cluster.troubles import CANNOT_BE, GOES_ON, KINDS, REFUSED, TROUBLES, WAITS, WARNS
+from endtoend.cluster.troubles import (
+    CANNOT_BE,
+    DURING_THE_SHUTDOWN,
+    GOES_ON,
+    KINDS,
+    REFUSED,
+    TROUBLES,
+    WAITS,
+    WARNS,
+)
 from endtoend.forked import start_provd
-from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, dry_run, running, with_gpu
+from endtoend.recovery.faulty_programs import held
+from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, dry_run, run, running, with_gpu
 from provd.absence import guests, quorum
 from provd.absence.conditions import CONDITIONS
 from provd.cluster import membership_lock
@@ -131,6 +142,29 @@ async def test_a_restart_of_one_of_two_waits_while_ha_is_armed(tmp_path, hold):
         with world.cluster.edit() as state:
             state.ha_disarmed = True
         assert (await world.until_over(operation))["outcome"] == "done"
+
+
+@pytest.mark.parametrize("cluster", DURING_THE_SHUTDOWN)
+async def test_a_vote_that_is_lost_during_the_shutdown_stops_the_restart(tmp_path, cluster):
+    numbers = (2, 3) if cluster == "three nodes" else (3,)
+    async with cluster_with(tmp_path, *numbers, members=1) as (world, machines, hosts):
+        lab = Lab(world, machines[0], machines[-1], hosts[0], hosts[-1], "restart")
+        if len(numbers) == 1:
+            qdevice.set_up(world.cluster)
+        with world.cluster.edit() as state:
+            state.guests += [Guest(vmid=100, node="pve1"), with_gpu(101, "pve3")]
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
+        path, boots = f"/api/hosts/{lab.host['id']}/restart", lab.three.boots
+        async with AsyncExitStack() as trouble:
+            async with held([lab.three.root], "pvesh", "*stopall*") as reached:
+                operation = await world.call("POST", path, SHUT_DOWN, expect=202)
+                await reached()
+                await trouble.enter_async_context(DURING_THE_SHUTDOWN[cluster](lab))
+            over = await world.until_over(operation)
+            assert (over["outcome"], lab.three.boots, running(world)) == ("failed", boots, {100, 101})
+            assert "have 1 of the 2 that they need" in over["detail"]
+        await run(world, path, SHUT_DOWN)
+        assert (lab.three.boots, running(world), never_below_quorum(world)) == (boots + 1, {100, 101}, True)
 
 
 def column_of(kind):

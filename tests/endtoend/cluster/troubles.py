@@ -110,6 +110,15 @@ async def qdevice_lost(lab):
 
 
 @asynccontextmanager
+async def qdevice_disconnected(lab):
+    with lab.world.cluster.edit() as state:
+        state.qdevice["State"] = "Connect failed"
+    yield
+    with lab.world.cluster.edit() as state:
+        state.qdevice["State"] = "Connected"
+
+
+@asynccontextmanager
 async def ceph_objects(lab):
     configuration, monitor = (
         lab.world.cluster.pve / "ceph.conf",
@@ -235,3 +244,6 @@ TROUBLES = {
     ),
     "apt runs": Trouble(None, apt_runs, "apt is busy", ALL_GO_ON, (GOES_ON, GOES_ON, WAITS, GOES_ON)),
 }
+
+DURING_THE_SHUTDOWN = {"three nodes": member_offline, "two nodes and a QDevice": qdevice_disconnected}
+"""These take a vote away after the last look, while the node shuts its guests down. It must stay on."""

@@ -52,7 +52,9 @@ async def _restart(context: Context) -> None:
         updates.set_before_restart(change.db, context.operation.id, running)
 
     apt_obstacle = partial(packages.apt_obstacle, context)
-    await context.services.gate.wait(context, begin, also=apt_obstacle, seconds=absence.READY_SECONDS)
+    passed = await context.services.gate.wait(
+        context, begin, also=apt_obstacle, seconds=absence.READY_SECONDS
+    )
     await _arm(context)
     guests = frozenset[int]()
     if context.update_progress.shut_down_guests:
@@ -60,7 +62,7 @@ async def _restart(context: Context) -> None:
     first = f"shutting down {', '.join(map(str, sorted(guests)))}, then " if guests else ""
     await context.report(Event.HOST_RESTARTED, f"{first}restarting {node}")
     with suppress(ClusterFailed):  # The restart can end the connection. The next step sees whether it did.
-        await restart.begin(running.boot_id, guests, SHUTDOWN_SECONDS)
+        await restart.begin(running.boot_id, guests, SHUTDOWN_SECONDS, passed.votes)
 
 
 async def _arm(context: Context) -> None:
