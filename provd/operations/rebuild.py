@@ -9,7 +9,7 @@ from provd.absence.replication import jobs_of
 from provd.cluster.access import ClusterAccess
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.domain.checks import Result
-from provd.domain.cluster.renewal import MemberOptions, Renewal
+from provd.domain.cluster.renewal import MemberOptions, Renewal, Turn
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import parse_disk
 from provd.domain.errors import Conflict, Invalid
@@ -98,9 +98,9 @@ class RebuildStarter:
         return run_checks(facts), facts
 
     async def start(
-        self, host_id: HostId, request: RebuildRequest, by: str, unarchived: frozenset[str] | None = None
+        self, host_id: HostId, request: RebuildRequest, by: str, turn: Turn | None = None
     ) -> Operation:
-        """`unarchived`: earlier checks have promised to archive all other files.
+        """`turn`: it is part of a rollout, whose checks may have promised an archive.
 
         Raises `BlockedByChecks`, `Invalid` for a wrong request, and `Conflict` if the host is busy.
         """
@@ -120,8 +120,8 @@ class RebuildStarter:
             forced=request.force is not None and not unseen,
             override="Check again." if unseen else f"To rebuild it anyway, set force to {host.hostname!r}.",
         )
-        if unarchived is not None:
-            _require_archive(facts, unarchived)
+        if turn is not None:
+            _require_archive(facts, turn)
         options = options_of(request, report, facts)
         operation = await self.operations.start(host_id, Kind.REBUILD, by, options)
         if request.cluster_password is not None:
@@ -133,12 +133,19 @@ class RebuildStarter:
 
     async def start_member(self, host_id: HostId, by: str, options: Renewal) -> Operation:
         [turn] = [one for one in options.turns if one.host_id == host_id]
-        return await self.start(host_id, _member_request(options), by, turn.unarchived)
+        return await self.start(host_id, _member_request(options), by, turn)
 
 
-def _require_archive(facts: Facts, announced: frozenset[str]) -> None:
+def _require_archive(facts: Facts, turn: Turn) -> None:
     """The archives of the members before it may have filled provd's disk."""
-    now = facts.restoration.unarchived
+    announced, now, is_gone = turn.unarchived, facts.restoration.unarchived, not facts.is_online
+    if announced is None or (turn.is_archived and is_gone):
+        return
+    if facts.restoration.present is None:
+        raise Conflict(
+            f"provd cannot read the files of {facts.name} for their archive. Bring it back into the cluster, "
+            "or rebuild it by itself to accept the loss"
+        )
     if now is None or now - announced:
         names = listed([one_line(f"/{path}") for path in sorted(now - announced)]) if now else "its files"
         raise Conflict(

@@ -13,9 +13,9 @@ from typing import Annotated, Protocol, TypeVar
 import trio
 from attrs import define, evolve, field, frozen
 
+from provd.absence import rollout
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.checks import waiting
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.renewal import (
     Expire,
@@ -29,7 +29,6 @@ from provd.domain.cluster.renewal import (
     Window,
     next_step,
     title_of,
-    unsettled,
 )
 from provd.domain.cluster.schedule import HOW_TO_RESUME, RunResult, keeps_running
 from provd.domain.cluster.untested import Untested
@@ -38,21 +37,20 @@ from provd.domain.errors import ClusterFailed, Conflict, Invalid, NotFound, Prov
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind, Operation
-from provd.domain.text.wording import capitalized, duration
 from provd.operations.rebuild import check_selection
 from provd.operations.start_update import ClusterRestartRequest, ClusterUpdateRequest
 from provd.preflight.facts import Facts
-from provd.preflight.preflight import PreflightReport
+from provd.preflight.preflight import BlockedByChecks, PreflightReport
 from provd.preflight.protection import Protection, runs_provd
 from provd.store import hosts, leftovers
-from provd.store.cluster import maintenance, renewals, schedule, updates
+from provd.store.cluster import renewals, schedule, updates
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
 from provd.system.polling import Pauses
 from provd.updates.pending import AT_ONCE
 
 CHECK_SECONDS = 10.0
-"""The longest pause between two checks of an unsettled cluster."""
+"""The longest pause between two checks of a cluster that has a new trouble."""
 SETTLE_SECONDS = 15 * 60.0
 """How long the cluster may need to settle before the renewal pauses."""
 
@@ -134,13 +132,7 @@ class ClusterRenewer:
         if self.passwords.must_be_entered:
             raise Conflict("provd has no stored credentials for a cluster: run `provd cluster connect`")
         survey = await self.survey()
-        checked = await self._check_each(self._in_order(survey, request, kind), request, kind, scheduled)
-        if checked and not checked[0][0].blockers and (doubt := self._doubt(survey, checked[0][1].host)):
-            first, facts = checked[0]
-            message = f"{capitalized(title_of(kind))} waits until this is over: {doubt}."
-            late = waiting("cluster", message, advice=f"It pauses after {duration(SETTLE_SECONDS)}.")
-            checked[0] = evolve(first, checks=(*first.checks, late)), facts
-        return checked
+        return await self._check_each(self._in_order(survey, request, kind), request, kind, scheduled)
 
     async def _check_each(
         self, chosen: Sequence[Host], request: Request, kind: Kind, scheduled: bool
@@ -181,6 +173,7 @@ class ClusterRenewer:
         checked = await self.check(request, kind, scheduled=scheduled is not None)
         for report, _ in checked:
             report.raise_if_blocked()
+        troubles = frozenset(one.key for one in rollout.troubles(await self.survey()))
 
         def write(change: Change) -> None:
             if scheduled is not None:
@@ -199,6 +192,7 @@ class ClusterRenewer:
                 kind=kind,
                 unarchived={report.host_id: facts.restoration.unarchived for report, facts in checked},
                 closes_at=scheduled.closes_at if scheduled is not None else None,
+                troubles=troubles,
             )
             names = ", ".join(report.hostname for report, _ in checked)
             _note(change, Event.CLUSTER_RENEWAL_STARTED, f"{by} started {title_of(kind)}: {names}")
@@ -207,11 +201,12 @@ class ClusterRenewer:
         if kind is Kind.UPDATE:  # The first one downloads as a part of its update.
             await self.download([facts.host for _, facts in checked[1:]])
 
-    async def pause(self, reason: str, *, by_operator: bool = False) -> None:
+    async def pause(self, why: Pause | str, *, by_operator: bool = False) -> None:
         """No further rebuild starts; the current one continues. Does nothing without an active renewal.
 
         A scheduled update ends instead, unless an operator pauses it.
         """
+        reason = why if isinstance(why, str) else why.reason
 
         def write(change: Change) -> None:
             renewal = renewals.latest(change.db)
@@ -220,7 +215,7 @@ class ClusterRenewer:
             if renewal.is_scheduled and not by_operator:
                 _end_scheduled(change, renewal, RunResult.FAILED, reason)
             else:
-                renewals.pause(change.db, reason)
+                renewals.pause(change.db, why)
                 message = f"{renewal.title} is paused: {reason}"
                 _note(change, Event.CLUSTER_RENEWAL_PAUSED, message, Level.WARNING)
 
@@ -272,12 +267,12 @@ class ClusterRenewer:
         pauses = Pauses(CHECK_SECONDS)
         while True:
             changed = self.fleet.change_signal.next()
-            renewal, seconds, doubt = self.latest, inf, ""
+            renewal, seconds, doubt = self.latest, inf, list[rollout.Trouble]()
             match next_step(renewal, now().astimezone()) if renewal is not None else Wait():
                 case Wait(until) if until is not None:
                     seconds = max(0.0, (until - now()).total_seconds())
-                case Pause(reason):
-                    await self.pause(reason)
+                case Pause() as why:
+                    await self.pause(why)
                 case Finish():
                     await self._finish()
                 case Expire():
@@ -285,13 +280,15 @@ class ClusterRenewer:
                 case Rebuild(turn):
                     # Look again at once: the window may have closed meanwhile, which nothing signals.
                     doubt, seconds = await self._rebuild(turn), 0.0
-            await self._publish(doubt)
+            await self._publish("; ".join(one.clause for one in doubt))
             if not doubt:
                 settling = None
             elif settling is None:
                 settling, pauses = trio.current_time() + SETTLE_SECONDS, Pauses(CHECK_SECONDS)
             elif trio.current_time() > settling:
-                await self.pause(doubt)
+                await self.pause(
+                    _pause_for(doubt, can_resume=renewal is not None and not renewal.is_scheduled)
+                )
             if doubt:
                 await pauses.wait()
                 continue
@@ -304,34 +301,29 @@ class ClusterRenewer:
             message = f"{renewal.title} waits: {doubt}"
             await self.fleet.change(lambda change: _note(change, Event.CLUSTER_RENEWAL_WAITS, message))
 
-    def _doubt(self, survey: Survey, host: Host) -> str:
-        """A failed attempt may have left the host in maintenance, and HA disarmed. The next one ends that."""
-        owed = self.fleet.store.read(lambda db: leftovers.steps(db, host.id))
-        if survey.ha_maintenance and maintenance.END in owed:
-            others = frozenset(one for one in survey.ha_maintenance if one.lower() != host.hostname)
-            survey = evolve(survey, ha_maintenance=others)
-        return unsettled(evolve(survey, ha_services=()) if leftovers.ARM_HA in owed else survey)
-
-    async def _rebuild(self, turn: Turn) -> str:
-        """Start the rebuild if the cluster can do without the host. Returns why it cannot yet."""
+    async def _rebuild(self, turn: Turn) -> list[rollout.Trouble]:
+        """Start the operation, which passes the gate like any other. Returns why it cannot start yet."""
         try:
-            if doubt := self._doubt(await self.survey(), self.fleet.host(turn.host_id)):
-                return doubt
+            survey = await self.survey()
         except ClusterFailed as exc:
-            return str(exc)
+            return [rollout.Trouble("", str(exc).removesuffix("."), "Run `provd cluster check`")]
         async with self._starting:
             renewal = self.latest
             if renewal is None or next_step(renewal, now().astimezone()) != Rebuild(turn):
-                return ""
+                return []
+            owed = self.fleet.store.read(lambda db: leftovers.steps(db, turn.host_id))
+            if worse := rollout.worsened(survey, renewal.accepted_troubles, turn, owed):
+                return worse
             try:
                 await self._start_member(turn, renewal)
-                return ""
+                return []
             except StoreUnavailable:
                 raise
             except ProvdError as exc:
-                problem = str(exc)
+                advice = [one.advice for one in exc.checks] if isinstance(exc, BlockedByChecks) else []
+                problem = " ".join(filter(None, [str(exc), *advice]))
         await self.pause(problem)
-        return ""
+        return []
 
     async def _start_member(self, turn: Turn, renewal: Renewal) -> None:
         seconds = inf if renewal.closes_at is None else (renewal.closes_at - now()).total_seconds()
@@ -379,6 +371,14 @@ class ClusterRenewer:
         if not chosen:
             raise Conflict("no node of the cluster can be rebuilt: register them as hosts first")
         return sorted(chosen, key=lambda host: runs_provd(host) or bool(self.protection.own_guest_on(host)))
+
+
+def _pause_for(troubles: Sequence[rollout.Trouble], *, can_resume: bool) -> Pause:
+    keys = frozenset(one.key for one in troubles if one.key)
+    said = ["; ".join(one.clause for one in troubles), *dict.fromkeys(one.advice for one in troubles)]
+    if can_resume and keys:
+        said.append("If you resume without that, the rollout goes on as far as the checks of each node allow")
+    return Pause(". ".join(said), troubles=keys)
 
 
 def _active(change: Change) -> Renewal:

@@ -7,6 +7,7 @@ from attrs import evolve
 from hypothesis import given
 from hypothesis import strategies as st
 
+from provd.absence.rollout import troubles, worsened
 from provd.domain.cluster.cluster import Cluster, HaService, Node, Survey
 from provd.domain.cluster.renewal import (
     Finish,
@@ -18,7 +19,6 @@ from provd.domain.cluster.renewal import (
     Window,
     expected_end,
     next_step,
-    unsettled,
 )
 from provd.domain.errors import Invalid
 from provd.domain.hosts import HostId, OperationId
@@ -114,16 +114,28 @@ def survey(**changes: object) -> Survey:
     return evolve(healthy, **changes)
 
 
-def test_a_member_only_leaves_a_settled_cluster() -> None:
+def test_a_rollout_stops_only_for_what_has_become_worse() -> None:
     healthy = survey()
-    assert unsettled(healthy) == ""
+    third = Turn(host_id=HostId(3), hostname="pve3")
+    assert worsened(healthy, (), third, ()) == []
     assert healthy.cluster is not None
     one_off = (evolve(healthy.cluster.nodes[0], online=False), *healthy.cluster.nodes[1:])
     for changes in (
         {"cluster": None},
+        {"ha_services": None},
+        {"cluster": evolve(healthy.cluster, qdevice_votes=1, qdevice_online=False)},
         {"cluster": evolve(healthy.cluster, quorate=False)},
         {"cluster": evolve(healthy.cluster, nodes=one_off)},
         {"ha_maintenance": frozenset({"pve2"})},
         {"ha_services": (HaService(sid="vm:100", node="pve1", state="migrate"),)},
     ):
-        assert unsettled(survey(**changes))
+        worse = survey(**changes)
+        assert len(worsened(worse, (), evolve(third, is_retry=True), ())) == 1
+        assert worsened(worse, {one.key for one in troubles(worse)}, third, ()) == []
+
+
+def test_a_retry_does_not_wait_for_what_its_first_attempt_has_left() -> None:
+    frozen = (HaService(sid="vm:100", node="pve1", state="freeze"),)
+    left, turn = survey(ha_maintenance={"PVE3"}, ha_services=frozen), Turn(host_id=HostId(3), hostname="pve3")
+    assert len(worsened(left, (), turn, ())) == 2
+    assert worsened(left, (), evolve(turn, is_retry=True), {"arm_ha"}) == []

@@ -46,6 +46,7 @@ class Lab:
         self.hosts = []
         self.found, self.checks, self.outlook, self.outcome = CURL, (), Outlook(), Outcome.DONE
         self.check_seconds, self.update_seconds, self.clock_error = 0, 600, 0
+        self.offline = ()
         self.started = []
         """Host names, with whether they may restart."""
         self.own_guest = SimpleNamespace(last=None)
@@ -70,7 +71,7 @@ class Lab:
         return SUNDAY + timedelta(seconds=trio.current_time() + self.clock_error)
 
     async def survey(self):
-        cluster = SimpleNamespace(node=bool, quorate=True, offline=(), qdevice_votes=0)
+        cluster = SimpleNamespace(node=bool, quorate=True, offline=self.offline, qdevice_votes=0)
         return SimpleNamespace(cluster=cluster, ha_maintenance=(), ha_services=())
 
     def members(self):
@@ -337,3 +338,27 @@ async def test_pending_updates_are_not_announced_during_an_update(lab, autojump_
     await lab.renewer.end("anna")
     await lab.run_until(2 * DAY, lab.announce)
     assert len(lab.notified) == 1
+
+
+async def test_a_spare_node_that_stays_off_does_not_prevent_the_others(lab, autojump_clock):
+    lab.offline = ("pve1", "pve9")
+    await lab.run_until(DAY)
+    assert (lab.started, lab.result) == ([("pve2", True)], "done")
+    assert any("get no updates: pve1" in line for line in lab.notified)
+
+
+async def test_a_rollout_pauses_for_a_new_trouble_until_the_operator_accepts_it(lab, autojump_clock):
+    lab.offline = ("pve7",)
+    await lab.renewer.start(ClusterUpdateRequest(), "anna", Kind.UPDATE)
+    async with lab.running(lab.renewer.serve):
+        await trio.sleep(60)
+        lab.offline += ("pve8",)
+        await trio.sleep(HOUR)
+        assert lab.renewer.latest.paused.startswith("pve8 is offline. Start pve8.")
+        lab.offline += ("pve9",)
+        await lab.renewer.resume("anna")
+        await trio.sleep(HOUR)
+        assert (lab.started, lab.renewer.latest.paused.partition(".")[0]) == (BOTH[:1], "pve9 is offline")
+        await lab.renewer.resume("anna")
+        await trio.sleep(HOUR)
+    assert (lab.started, lab.renewer.latest.active) == (BOTH, False)

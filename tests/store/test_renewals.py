@@ -48,7 +48,7 @@ def test_continues_after_a_repair(db):
 def test_pauses_and_resumes_with_the_next_member(db, kind, outcome):
     renew_first(db, network=outcome, kind=kind)
     assert "pve1 is done, but these steps failed: network." in step(db).reason
-    renewals.pause(db, step(db).reason)
+    renewals.pause(db, step(db))
     renewals.resume(db)
     assert step(db).turn.hostname == "pve2"
 
@@ -67,6 +67,6 @@ def test_the_end_of_another_pause_accepts_no_failure(db):
 
 def test_is_not_complete_after_a_failure_on_the_last_member(db):
     renew_first(db, members=1, network=Outcome.FAILED)
-    renewals.pause(db, step(db).reason)
+    renewals.pause(db, step(db))
     renewals.resume(db)
     assert step(db) == Finish()

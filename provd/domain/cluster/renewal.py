@@ -5,16 +5,15 @@ its hosts, so a restart of provd or a rebuild that the operator starts cannot co
 """
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from datetime import datetime, time, timedelta
 from typing import Protocol
 
 from attrs import frozen
 
-from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Invalid
-from provd.domain.hosts import HostId
+from provd.domain.hosts import HostId, OperationId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind, Operation, Outcome
 
@@ -68,6 +67,10 @@ class Turn:
     """What failed without failing that rebuild. Empty once the operator has accepted it."""
     unarchived: frozenset[str] | None = None
     """As in `Safeguards`, by the checks at the start of the renewal."""
+    is_retry: bool = False
+    """An earlier attempt in this renewal has failed, or was cancelled."""
+    is_archived: bool = False
+    """Such an attempt has archived the files of its old system."""
 
     @property
     def problem(self) -> str:
@@ -134,6 +137,8 @@ class Renewal:
     """Only in a scheduled update: the end of its one window. A problem ends it instead of pausing it."""
     paused: str = ""
     """Why it waits until an operator resumes it, as a sentence without full stop. Empty: it does not."""
+    accepted_troubles: frozenset[str] = frozenset()
+    """The keys of those that the cluster had at its start, or with which an operator has resumed it."""
     turns: tuple[Turn, ...] = ()
     """In their order."""
 
@@ -161,7 +166,7 @@ class Renewal:
 
 @frozen
 class Rebuild:
-    """Start this host's rebuild, unless the cluster is `unsettled`."""
+    """Start this host's rebuild, unless the cluster has a new trouble."""
 
     turn: Turn
 
@@ -174,7 +179,12 @@ class Wait:
 
 @frozen
 class Pause:
+    """Whoever resumes it accepts what it has named, and nothing else."""
+
     reason: str
+    operation_id: OperationId | None = None
+    """It names the failed steps of this operation."""
+    troubles: frozenset[str] = frozenset()
 
 
 @frozen
@@ -200,8 +210,9 @@ def next_step(renewal: Renewal, at: datetime) -> Rebuild | Wait | Pause | Finish
         elif cause and renewal.kind is not Kind.REBUILD:  # It may threaten the next member too.
             ended += f": {cause}"
         return Pause(f"the {current.operation.kind} of {current.hostname} {ended}")
-    if problem := next((turn.problem for turn in renewal.turns if turn.problem), ""):
-        return Pause(problem)
+    for turn in renewal.turns:
+        if turn.problem and turn.operation is not None:
+            return Pause(turn.problem, turn.operation.id)
     if not renewal.waiting:
         return Finish()
     if renewal.closes_at is not None:
@@ -209,29 +220,6 @@ def next_step(renewal: Renewal, at: datetime) -> Rebuild | Wait | Pause | Finish
     if renewal.window is not None and not renewal.window.includes(at):
         return Wait(renewal.window.next_opening(at))
     return Rebuild(renewal.waiting[0])
-
-
-def unsettled(survey: Survey) -> str:
-    """Why no member should leave the cluster now, as a sentence without full stop. Empty: one can."""
-    return next(_doubts(survey), "")
-
-
-def _doubts(survey: Survey) -> Iterator[str]:
-    cluster = survey.cluster
-    if cluster is None:
-        yield f"{survey.asked} is not in a cluster"
-        return
-    if not cluster.quorate:
-        yield "the cluster has no quorum"
-    if cluster.offline:
-        yield f"{', '.join(cluster.offline)} offline"
-    if cluster.qdevice_votes and not cluster.qdevice_online:
-        yield "the QDevice is not connected"
-    if survey.ha_maintenance:
-        yield f"{', '.join(sorted(survey.ha_maintenance))} in HA maintenance"
-    for service in survey.ha_services or ():
-        if service.state not in ("started", "stopped", "disabled", "ignored"):
-            yield f"the HA service {service.sid} is in state {service.state}"
 
 
 def expected_end(renewal: Renewal, at: datetime, left: timedelta, seconds: Sequence[float]) -> datetime:

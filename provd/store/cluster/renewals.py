@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from types import MappingProxyType
 
-from provd.domain.cluster.renewal import ROLLED, Renewal, Turn, Window
+from provd.domain.cluster.renewal import ROLLED, Pause, Renewal, Turn, Window
 from provd.domain.cluster.untested import Untested
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostId, OperationId
@@ -30,13 +30,14 @@ def start(
     shut_down_guests: bool = False,
     unarchived: Mapping[HostId, frozenset[str] | None] = MappingProxyType({}),
     closes_at: datetime | None = None,
+    troubles: frozenset[str] = frozenset(),
 ) -> None:
     """Raises `Conflict` if there is an active one."""
     require_none(db)
     cursor = db.execute(
         "INSERT INTO renewals"
         " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, restart_hosts,"
-        " shut_down_guests, closes_at) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        " shut_down_guests, closes_at, accepted_troubles) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
         (
             started_by,
             timestamp(at),
@@ -48,6 +49,7 @@ def start(
             restart_hosts,
             shut_down_guests,
             timestamp(closes_at) if closes_at is not None else None,
+            safeguards.to_json(troubles),
         ),
     )
     db.executemany(
@@ -83,17 +85,25 @@ def latest(db: Db) -> Renewal | None:
         restore=Restore(row["restore"]),
         accept_untested=tuple(map(Untested, row["accept_untested"].split())),
         paused=row["paused"],
+        accepted_troubles=safeguards.from_json(row["accepted_troubles"]) or frozenset(),
         turns=tuple(_turns(db, row["id"], Kind(row["kind"]))),
     )
 
 
 def _turns(db: Db, renewal_id: int, kind: Kind) -> list[Turn]:
     rows = db.execute(
-        """SELECT host_id, accepted_operation, unarchived,
-                  (SELECT max(id) FROM operations
-                    WHERE host_id = one.host_id AND id > since_operation AND kind IN (?, ?)) AS operation_id
-             FROM renewal_hosts AS one WHERE renewal_id = ? ORDER BY position""",
-        (kind, Kind.REJOIN if kind is Kind.REBUILD else kind, renewal_id),
+        """WITH attempts AS (
+               SELECT id, host_id FROM operations
+                WHERE kind IN (:kind, :retry)
+                  AND started_at >= (SELECT started_at FROM renewals WHERE id = :renewal))
+           SELECT host_id, accepted_operation, unarchived,
+                  (SELECT max(id) FROM operations WHERE host_id = one.host_id AND id > since_operation
+                      AND kind IN (:kind, :retry)) AS operation_id,
+                  (since_operation, host_id) IN attempts AS is_retry,
+                  host_id IN (SELECT host_id FROM attempts JOIN steps ON operation_id = id
+                               WHERE name = 'archive' AND outcome = 'done') AS is_archived
+             FROM renewal_hosts AS one WHERE renewal_id = :renewal ORDER BY position""",
+        {"kind": kind, "retry": Kind.REJOIN if kind is Kind.REBUILD else kind, "renewal": renewal_id},
     ).fetchall()
     return [
         Turn(
@@ -101,6 +111,8 @@ def _turns(db: Db, renewal_id: int, kind: Kind) -> list[Turn]:
             hostname=hosts.get(db, HostId(row["host_id"])).hostname,
             operation=operations.get(db, row["operation_id"]) if row["operation_id"] else None,
             unarchived=safeguards.from_json(row["unarchived"]),
+            is_retry=bool(row["is_retry"]),
+            is_archived=bool(row["is_archived"]),
             failed_steps=()
             if row["operation_id"] in (None, row["accepted_operation"])
             else _failed_steps(db, row["host_id"], row["operation_id"]),
@@ -115,20 +127,30 @@ def _failed_steps(db: Db, host_id: HostId, operation_id: OperationId) -> tuple[s
     return tuple(row.title for row in steps.not_done(db, operation_id) if row.name in owed)
 
 
-def pause(db: Db, reason: str) -> None:
-    db.execute("UPDATE renewals SET paused = ? WHERE ended_at IS NULL", (reason,))
+def pause(db: Db, why: Pause | str) -> None:
+    why = Pause(why) if isinstance(why, str) else why
+    db.execute(
+        "UPDATE renewals SET paused = ?, paused_for_operation = ?, paused_for_troubles = ?"
+        " WHERE ended_at IS NULL",
+        (why.reason, why.operation_id, safeguards.to_json(why.troubles)),
+    )
 
 
 def resume(db: Db) -> None:
     """Failed and cancelled rebuilds no longer count, so their hosts wait again.
 
-    Failed steps are accepted only if they were the reason for this pause, so that the operator has seen them.
+    Failed steps and troubles are accepted only if this pause has named them to the operator.
     """
     renewal = latest(db)
     if renewal is None:
         return
+    row = db.execute("SELECT * FROM renewals ORDER BY id DESC LIMIT 1").fetchone()
+    accepted = renewal.accepted_troubles.union(safeguards.from_json(row["paused_for_troubles"]) or ())
+    db.execute(
+        "UPDATE renewals SET accepted_troubles = ? WHERE id = ?", (safeguards.to_json(accepted), row["id"])
+    )
     for turn in renewal.turns:
-        if turn.operation is not None and turn.problem and turn.problem == renewal.paused:
+        if turn.operation is not None and turn.operation.id == row["paused_for_operation"]:
             db.execute(
                 "UPDATE renewal_hosts SET accepted_operation = ? WHERE host_id = ?",
                 (turn.operation.id, turn.host_id),

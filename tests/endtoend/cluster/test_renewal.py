@@ -1,6 +1,9 @@
 """The renewal of a whole cluster: its members are rebuilt one at a time, and no guest stops."""
 
 import os
+import sqlite3
+from contextlib import closing
+from datetime import datetime, timedelta
 from pathlib import Path
 
 import trio
@@ -14,12 +17,12 @@ from timeouts import TIMEOUT
 RENEWAL = "/api/cluster/renewal"
 
 
-async def until(world: World, key: str) -> Json:
-    """The renewal, as soon as its field `key` has a value."""
+async def until(world: World, *keys: str) -> Json:
+    """The renewal, as soon as one of these fields has a value."""
     with trio.fail_after(4 * TIMEOUT):
         while True:
             renewal: Json = (await world.call("GET", RENEWAL))["renewal"]
-            if renewal[key]:
+            if any(renewal[key] for key in keys):
                 return renewal
             await trio.sleep(0.1)
 
@@ -64,13 +67,13 @@ async def test_nothing_is_erased_that_has_outgrown_its_promised_archive(tmp_path
         data = machine.root / "srv/data"
         write_file(data, "small")
 
-        with world.cluster.edit() as state:  # The renewal waits for this service.
-            state.guests.append(Guest(vmid=100, node="pve1", status="stopped"))
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve1", state="error"))
-        await world.call("POST", RENEWAL, {}, expect=202)
+        later = datetime.now().astimezone() + timedelta(hours=3)
+        await world.call("POST", RENEWAL, {"window": f"{later:%H}:00-{later:%H}:30"}, expect=202)
+        await world.call("POST", f"{RENEWAL}/pause")
         os.truncate(data, 2 << 20)
-        with world.cluster.edit() as state:
-            state.ha_resources.clear()
+        with closing(sqlite3.connect(world.database, timeout=TIMEOUT)) as db, db:
+            db.execute("UPDATE renewals SET window = ''")  # The window opens.
+        await world.call("POST", f"{RENEWAL}/resume")
         assert "no longer has room for /srv/data" in (await until(world, "paused"))["paused"]
 
         os.truncate(data, 1)
