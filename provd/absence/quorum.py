@@ -4,6 +4,7 @@ from collections.abc import Collection
 
 from provd.absence.facts import Absence, AbsenceFacts, Purpose
 from provd.absence.replies import Votes
+from provd.absence.voters import Dependent, dependent
 from provd.cluster.status.fencing import Fencing
 from provd.cluster.status.qdevice import without_vote
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
@@ -42,6 +43,8 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
     if survey is None or survey.cluster is None or cluster is None or rest is None:
         return None
     name, absent = facts.name, {facts.name, *facts.others_away, *facts.others_off}
+    lost = dependent(absence, facts)
+    cluster = lost.taken_from(cluster)
     votes = (
         f"{cluster.votes_without(absent)} of {cluster.expected_votes} votes remain, {cluster.quorum} needed"
     )
@@ -49,6 +52,10 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
     found = quorum_without(
         survey.cluster, name, facts.others_away, facts.others_off, can_lower_expected=can_lower
     )
+    if lost.reasons and found is not Quorum.NONE and cluster.spare_votes(absent) < 0:
+        if cluster.spare_votes({name, *facts.others_off}) < 0:
+            return _takes_votes_along(name, lost, votes)
+        found = Quorum.BUSY
     match found:
         case Quorum.KEPT if _corosync_objects(facts, survey.cluster, absent):
             message = f"corosync has no votes to spare for {name}, although the API shows enough."
@@ -108,6 +115,17 @@ def reinstall_only_node(name: str) -> str:
         f"and run `provd host replace {name} --all-nodes-are-off`. Keep the old disk, and read "
         "`provd manual replace-details` first."
     )
+
+
+def _takes_votes_along(name: str, lost: Dependent, votes: str) -> Check:
+    advice = "Migrate that guest to another node first, or add a node."
+    if lost.qdevice:
+        advice = (
+            f"Move the QDevice, or the router before it, to a machine that works without {name}. Or run "
+            "`pvecm qdevice remove`: a cluster of two then has no quorum while one node is off."
+        )
+    message = f"The cluster would lose its quorum while {name} is away: {'; '.join(lost.reasons)}."
+    return impossible("quorum", message, votes, advice)
 
 
 def _goes_without_quorum(absence: Absence, facts: AbsenceFacts) -> bool:
