@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.domain.hosts import OperationId
 from provd.domain.operations import Kind, Operation
-from provd.store import operations, steps
+from provd.store import leftovers, operations, steps
 from provd.store.cluster import departures, maintenance, safeguards, updates
 from provd.store.database import Db, now
 
@@ -37,6 +37,10 @@ class Away:
     """provd has just ended their HA maintenance."""
     outdated: frozenset[str] = frozenset()
     """They have pending updates."""
+    suspended_jobs: frozenset[str] = frozenset()
+    """The replication jobs that provd has disabled only while their target is away."""
+    set_aside: frozenset[tuple[str, int]] = frozenset()
+    """Hosts, each with one of its former or restored guests of which provd has set a copy aside."""
 
     @classmethod
     def read(cls, db: Db, *, except_for: OperationId | None = None) -> "Away":
@@ -47,6 +51,8 @@ class Away:
             closed=maintenance.closed(db),
             reopened=maintenance.ended_since(db, now() - HA_FOLLOWS_WITHIN),
             outdated=updates.outdated(db),
+            suspended_jobs=leftovers.suspended_jobs(db),
+            set_aside=leftovers.guests_set_aside(db),
         )
 
     def __or__(self, later: "Away") -> "Away":
@@ -58,6 +64,8 @@ class Away:
             closed=later.closed,
             reopened=self.reopened | later.reopened | (self.closed - later.closed),
             outdated=later.outdated,
+            suspended_jobs=self.suspended_jobs | later.suspended_jobs,
+            set_aside=later.set_aside,
         )
 
     def emptied_by_operator(self, ha_maintenance: Collection[str]) -> frozenset[str]:

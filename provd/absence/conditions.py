@@ -4,7 +4,7 @@ from collections.abc import Callable, Sequence
 
 from attrs import evolve
 
-from provd.absence import ceph, guests, quorum, replication, storage, tasks
+from provd.absence import ceph, guests, quorum, replication, set_aside, storage, tasks
 from provd.absence.facts import Absence, AbsenceFacts, Purpose
 from provd.domain.checks import Check, Result
 from provd.domain.operations import Safeguards
@@ -25,6 +25,7 @@ CONDITIONS: tuple[Condition, ...] = (
     storage.shares,
     tasks.tasks,
     replication.replication,
+    set_aside.set_aside,
     ceph.ceph,
 )
 

@@ -7,7 +7,7 @@ from functools import partial
 import trio
 from attrs import evolve, frozen
 
-from provd.absence import ceph, conditions, tasks, voters
+from provd.absence import ceph, conditions, set_aside, tasks, voters
 from provd.absence.away import Away, without
 from provd.absence.facts import Absence, AbsenceFacts, Credentials, Purpose
 from provd.absence.guest_plan import plan_guests
@@ -23,7 +23,7 @@ from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.placement import Placement, Refusals
 from provd.domain.cluster.quorum import NO_VOTES, RequiredVotes, quorum_without
-from provd.domain.errors import ClusterFailed, DeadlinePassed
+from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
 from provd.domain.operations import Guests, Kind, Operation
 from provd.domain.text.wording import duration, listed
 from provd.store import leftovers
@@ -176,6 +176,47 @@ class Gate:
                 reported = check.message
                 await context.report(Event.OPERATION_WAITS, reported)
             await pauses.wait()
+
+    async def require_safe_drain(self, context: OperationContext) -> None:
+        """Before HA moves the services of the node away. Raises `ClusterFailed`."""
+        if await self._copies(context):
+            absence = absence_of(context)
+            facts = await self._patient_reader.add_to(await self._survey(context), absence)
+            # By now, HA ignores the services that are to be shut down.
+            if check := set_aside.moved_by_ha(evolve(absence, shuts_down=False), facts):
+                raise ClusterFailed(check.message, advice=[check.advice])
+
+    async def require_safe_return(self, context: OperationContext) -> None:
+        """Before HA moves services back, or to the node that their rule prefers. Raises `ClusterFailed`."""
+        admin, node, password = self.reader.admin, context.node, context.password
+        if not (
+            here := {one.vmid: one for one in await self._copies(context) if one.node.lower() == node.lower()}
+        ):
+            return
+        coming = set(await admin.displaced_from(node, password))
+        started = here.keys() & {one.vmid for one in await admin.services(password) if not one.stays}
+        for guest in (one for one in await admin.guests(password, avoid=node) if one.vmid in started):
+            try:
+                rule = (await admin.migrations(guest.node, [guest])).services.get(guest.vmid)
+            except SshFailed as exc:
+                raise ClusterFailed(
+                    f"provd could not read the HA rules of guest {guest.vmid}: {exc}"
+                ) from exc
+            if rule is not None and rule.priority(node) > rule.priority(guest.node):
+                coming.add(guest.vmid)
+        if found := [here[vmid] for vmid in sorted(coming & started)]:
+            raise ClusterFailed(conditions.explained(set_aside.overwritten_by_ha(found)))
+
+    async def _copies(self, context: OperationContext) -> Sequence[set_aside.Copy]:
+        """An operator can override that the jobs are unknown, unless provd has set a copy aside."""
+        before = context.fleet.store.read(Away.read)
+        try:
+            jobs = await self.reader.admin.replication_jobs(context.password, avoid=context.node)
+        except ClusterFailed:
+            if before.set_aside:
+                raise
+            return ()
+        return set_aside.behind_jobs(jobs, before | context.fleet.store.read(Away.read))
 
     async def wait_for_ceph(self, context: OperationContext) -> Sequence[str]:
         """Before provd changes Ceph. Returns the OSDs of the node. Raises `DeadlinePassed`."""

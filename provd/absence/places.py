@@ -138,6 +138,10 @@ class Places:
         served = self.storages.get(storage.base, storage)
         return self._of_server(served.server, served.export, seen_from) if served.server else Place()
 
+    def of_pool(self, storage: Storage) -> Place:
+        """For the ZFS pool that a storage has on the node."""
+        return self._of_disks(self._holders(content("zfs_member", storage.pool.partition("/")[0])))
+
     def of_address(self, address: str) -> Place:
         """For a machine to which the other nodes connect."""
         return self._of_server(address, "", "")
@@ -169,7 +173,7 @@ class Places:
         if storage is None or not is_here:
             return Place(on_node=is_here)
         if storage.kind == "zfspool":
-            return self._of_disks(self._holders(content("zfs_member", storage.pool.partition("/")[0])))
+            return self.of_pool(storage)
         if storage.kind in ("lvm", "lvmthin"):
             is_shared = storage.shared and storage.kind == "lvm" and storage.pool != "pve"
             return self._of_disks(

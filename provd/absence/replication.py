@@ -24,6 +24,10 @@ def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
         return facts.unreadable(NAME, "provd could not read the replication jobs.", "replication")
     if not (jobs := jobs_of(facts)):
         return None
+    if not absence.leaves:
+        jobs = [job for job in jobs if not job.disabled or job.id in facts.away.suspended_jobs]
+        if not jobs:
+            return None
     names, evidence = listed([job.id for job in jobs]), listed([str(job) for job in jobs], 20)
     if not absence.leaves:
         message = f"The replicas of these jobs age while {name} is off: {names}."

@@ -4,6 +4,8 @@ from collections.abc import Collection
 
 from attrs import evolve, frozen
 
+from provd.absence import set_aside
+from provd.absence.away import Away
 from provd.absence.guests import with_last_guests
 from provd.domain.activity import Event, NewActivity
 from provd.domain.checks import Check, Result, impossible, ok, unknown, warning
@@ -56,7 +58,9 @@ class WipeStarter:
         if isinstance(lookup.survey, str) and not cluster.final:
             cluster = with_last_guests(cluster, self.preflight.last_guests(host.hostname) or ())
         disks = self.fleet.store.read(lambda db: known_disks(db, host.id))
-        checks = (self._check_free(host), self._check_live_system(), cluster, _check_disks(disks))
+        copies = set_aside.copies_on(host.hostname, lookup.survey, self.fleet.store.read(Away.read))
+        kept = filter(None, [set_aside.erased(copies)])
+        checks = (self._check_free(host), self._check_live_system(), cluster, *kept, _check_disks(disks))
         return PreflightReport(
             host_id=host.id, hostname=host.hostname, at=now(), checks=checks, participle="erased"
         ), disks

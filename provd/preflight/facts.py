@@ -71,6 +71,8 @@ class Restoration:
     links: Mapping[int, str] = MappingProxyType({})
     """The corosync links of the old system."""
     script_problem: str = ""
+    released_disks: tuple[str, ...] = ()
+    """The names of the system disks with which an unfinished rebuild has passed the gate."""
 
     @property
     def newest(self) -> Settings | None:

@@ -22,7 +22,9 @@ from provd.profile.restore.forecast import Forecast, Item, forecast
 from provd.profile.restore.plan import Plan
 from provd.profile.restore.save import Detail
 from provd.profile.restore.settings import Settings
-from provd.store.cluster import snapshots
+from provd.store.cluster import safeguards, snapshots
+from provd.store.database import Db
+from provd.store.machines import disk_selections
 
 READ_SECONDS = 45.0
 
@@ -48,6 +50,13 @@ def _with_present_data(saved: Settings, present: Settings) -> Settings:
     )
 
 
+def _released_disks(db: Db, pinned: Snapshot | None) -> tuple[str, ...]:
+    if pinned is None or pinned.operation_id is None or safeguards.of(db, pinned.operation_id).stayed is None:
+        return ()
+    selection = disk_selections.find(db, pinned.operation_id)
+    return selection.names if selection is not None else ()
+
+
 @frozen(eq=False)
 class RestorationReader:
     config: Config
@@ -58,6 +67,9 @@ class RestorationReader:
         pinned = self.old_system.store.read(lambda db: snapshots.pinned(db, facts.host.id))
         restore = restore or (pinned.facts.restore if pinned is not None else Restore.ESSENTIALS)
         found, saved = Restoration(restore=restore, script_problem=await self._script_problem(facts)), None
+        found = evolve(
+            found, released_disks=self.old_system.store.read(lambda db: _released_disks(db, pinned))
+        )
         if facts.member is not None and facts.member.online:
             try:
                 with trio.fail_after(READ_SECONDS):

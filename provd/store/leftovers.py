@@ -17,6 +17,7 @@ RETURN_TO_HA = "return_to_ha"
 ARM_HA = "arm_ha"
 START_GUESTS = "start_guests"
 MATCH_VERSIONS = "match_versions"
+_SET_ASIDE = "replication_"
 
 _OWED = {
     START_GUESTS: "These guests still have to start",
@@ -120,6 +121,28 @@ def put_jobs(db: Db, host_id: HostId, suspended: Iterable[str]) -> None:
 def jobs(db: Db, host_id: HostId) -> list[str]:
     rows = db.execute("SELECT job FROM suspended_jobs WHERE host_id = ? ORDER BY job", (host_id,))
     return [row["job"] for row in rows]
+
+
+def suspended_jobs(db: Db) -> frozenset[str]:
+    return frozenset(row["job"] for row in db.execute("SELECT job FROM suspended_jobs"))
+
+
+def set_aside_step(vmid: int) -> str:
+    """No step has this name, so only the owner resolves it."""
+    return f"{_SET_ASIDE}{vmid}"
+
+
+def set_aside(db: Db, host_id: HostId, vmid: int, disabled: Iterable[str], message: str) -> None:
+    """These jobs stay disabled, even if provd had only suspended them."""
+    put(db, host_id, set_aside_step(vmid), message)
+    db.executemany("DELETE FROM suspended_jobs WHERE job = ?", [(job,) for job in disabled])
+
+
+def guests_set_aside(db: Db) -> frozenset[tuple[str, int]]:
+    """Each with the name of the host that has the leftover."""
+    query = "SELECT hostname, step FROM leftovers JOIN hosts ON hosts.id = host_id WHERE step GLOB ?"
+    rows = db.execute(query, (f"{_SET_ASIDE}[0-9]*",))
+    return frozenset((row["hostname"], int(row["step"].removeprefix(_SET_ASIDE))) for row in rows)
 
 
 def owe_guests(db: Db, host_id: HostId, step: str, names: Iterable[str]) -> None:

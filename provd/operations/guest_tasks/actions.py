@@ -25,7 +25,7 @@ from provd.preflight.replacement.checks import is_dead
 from provd.preflight.replacement.collect import dead_node
 from provd.preflight.replacement.guests import FateReader
 from provd.preflight.replacement.witnesses import ClusterView, run_on
-from provd.store import hosts, operations
+from provd.store import hosts, leftovers, operations
 from provd.store.cluster import guest_tasks, maintenance
 from provd.store.database import Db
 from provd.system.polling import Pauses
@@ -251,12 +251,16 @@ class _Order:
     async def _disable_replication(self, look: _Look, why: str) -> None:
         """The leftover outlives the guest's entry in the list. No step resolves it."""
         vmid = self.order.vmid
-        if jobs := [job.id for job in look.view.jobs_of(vmid) if not job.disabled]:
+        if jobs := [job.id for job in look.view.jobs_of(vmid)]:
             message = (
                 f"provd has disabled the replication of guest {vmid} ({', '.join(jobs)}), {why}. "
-                "A migration runs the job too. When you no longer need that copy, enable it in Proxmox VE."
+                "A migration runs the job too, also one by HA. provd neither migrates the guest to that copy "
+                "nor erases it. When you no longer need it, enable the job in Proxmox VE."
             )
-            await self.context.owe(f"replication_{vmid}", message)
+            host_id = self.context.host_id
+            await self.context.fleet.change(
+                lambda it: leftovers.set_aside(it.db, host_id, vmid, jobs, message)
+            )
             await replication.set_enabled(self.context.services.admin, jobs, enabled=False, avoid="")
             await self.context.report(Event.CLUSTER_REPLICATION, message, Level.WARNING)
 

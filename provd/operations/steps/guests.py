@@ -25,6 +25,7 @@ def _moves(it: Situation) -> bool:
 
 async def _start_maintenance(context: Context) -> None:
     await context.services.gate.wait_for_tasks(context)
+    await context.services.gate.require_safe_drain(context)
     if not context.owes(END_MAINTENANCE.name):
         services = await context.services.admin.services_on(context.node, context.password)
         moving = ", ".join(service.sid for service in services if not service.stays)
@@ -48,6 +49,10 @@ async def _end_maintenance(context: Context) -> None:
     if not await _concerns_ha(context):
         await context.report(Event.MAINTENANCE_ENDED, f"the maintenance of {node} has ended")
         return
+    try:
+        await context.services.gate.require_safe_return(context)
+    except ClusterFailed as exc:
+        raise context.incomplete(Event.MAINTENANCE_REMAINS, f"{node} stays in HA maintenance: {exc}") from exc
     try:
         await context.services.admin.set_maintenance(node, on=False)
     except ClusterFailed as exc:

@@ -1,5 +1,6 @@
 """Whether provd can suspend the replication from and to a member for its rebuild."""
 
+from provd.absence import set_aside
 from provd.absence.replication import jobs_of
 from provd.domain.checks import Check, blocked, ok
 from provd.domain.cluster.untested import Untested
@@ -28,3 +29,11 @@ def replication(facts: Facts) -> Check | None:
         f"have no current replica there: {guests}. This was not tested with ZFS on real disks.",
         evidence,
     )
+
+
+def copies(facts: Facts) -> Check | None:
+    """The gate only looks at nodes, but a machine keeps its disks when it leaves the cluster."""
+    released = facts.restoration.released_disks
+    if facts.member is not None or (released and released == facts.disk_selection.names):
+        return None
+    return set_aside.erased(set_aside.copies_on(facts.name, facts.survey, facts.away))

@@ -6,6 +6,7 @@ from collections.abc import Sequence
 from attrs import evolve
 
 from provd.absence.quorum import reinstall_only_node
+from provd.absence import set_aside
 from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Cluster, Node, Survey
@@ -29,7 +30,7 @@ from provd.profile.restore import network
 
 OLD_SYSTEM, QUORUM = "old system", "quorum"
 
-_RUNNING_MEMBER = frozenset({"disks", "settings"})
+_RUNNING_MEMBER = frozenset({"disks", "settings", set_aside.NAME})
 """These checks of a rebuild need a member that runs."""
 
 
@@ -245,6 +246,19 @@ def disks(facts: ReplacementFacts) -> Check | None:
     return warning("disks", f"{listed([one.detailed for one in chosen] or named)} will be erased.")
 
 
+def copies(facts: ReplacementFacts) -> Check | None:
+    """By itself, a replacement only takes blank disks. A named one can be from the old machine."""
+
+    def may_have_data(name: str) -> bool:
+        if any(one.blank and is_called(one, name) for one in facts.new_disks or ()):
+            return False
+        return not facts.old_disks or any(one.contents and is_called(one, name) for one in facts.old_disks)
+
+    if not any(map(may_have_data, facts.request.disks)):
+        return None
+    return set_aside.erased(set_aside.copies_on(facts.name, facts.survey, facts.newcomer.away))
+
+
 def plan(facts: ReplacementFacts) -> Check:
     """The configured disk may be the dead one, so only the check `disks` says which one gets the system."""
     newcomer = facts.newcomer
@@ -351,6 +365,7 @@ CHECKS = (
     cards,
     plan,
     disks,
+    copies,
     data_disks,
     guests,
     ha,

@@ -1,0 +1,114 @@
+"""Copies of guests that are set aside. They can have data that the guest itself lacks.
+
+The target of a disabled replication job holds one, whether provd or the owner has disabled it. A migration
+runs even such a job (pve-guest-common, `find_local_replication_job`), so `migrations.py` refuses its target.
+No check of this module can be forced: the owner gives a copy up by enabling its job.
+"""
+
+from collections.abc import Collection, Sequence
+
+from attrs import frozen
+
+from provd.absence.away import Away
+from provd.absence.facts import Absence, AbsenceFacts, Purpose
+from provd.absence.guest_plan import plan_guests
+from provd.absence.places import Places
+from provd.domain.checks import Check, impossible, ok
+from provd.domain.cluster.cluster import ReplicationJob, Survey
+from provd.domain.cluster.placement import Way
+from provd.domain.text.wording import listed
+from provd.store.leftovers import set_aside_step
+
+NAME = "set aside"
+
+
+@frozen
+class Copy:
+    vmid: int
+    node: str
+    given_up_by: str
+    """The command with which the owner does that."""
+
+
+def behind_jobs(jobs: Collection[ReplicationJob], away: Away) -> list[Copy]:
+    kept = (job for job in jobs if job.disabled and not job.removing and job.id not in away.suspended_jobs)
+    return [Copy(job.guest, job.target, f"pvesr enable {job.id}") for job in kept]
+
+
+def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
+    """The old disks of a guest outlive its job, and provd's record also counts if the jobs are unknown."""
+    known = survey if isinstance(survey, Survey) else None
+    jobs, guests = (known.replication or (), known.guests or ()) if known else ((), ())
+    found = [one for one in behind_jobs(jobs, away) if one.node.lower() == name.lower()]
+    explained = {job.guest for job in jobs if job.involves(name)}
+    explained |= {one.vmid for one in guests if one.node.lower() == name.lower()}
+    is_unread = survey is not None and (known is None or known.replication is None)
+    return found + [
+        Copy(vmid, name, f"provd host unfinished {host} --dismiss {set_aside_step(vmid)}")
+        for host, vmid in sorted(away.set_aside)
+        if vmid not in explained and (host == name.lower() or is_unread)
+    ]
+
+
+def set_aside(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    if facts.member_survey is None or facts.is_only_struck_out(absence):
+        return None
+    if (moved := moved_by_ha(absence, facts)) is not None:
+        return moved
+    places, here = Places(absence, facts), copies_on(facts.name, facts.survey, facts.away)
+    if lost := [one for one in here if _is_lost(places, one)]:
+        return refusal(lost, "may be erased" if absence.erases else "would leave the cluster")
+    return ok(NAME, f"provd leaves this data as it is: {_named(here)}.") if here else None
+
+
+def moved_by_ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
+    """HA also moves a service that the operator has given up, and chooses its target by itself."""
+    survey = facts.member_survey
+    if survey is None or not facts.is_online:
+        return None
+    plan = plan_guests(absence, facts)
+    vmids = {one.vmid for one in facts.guests}
+    if survey.ha_services is not None:
+        vmids = {one.vmid for one in survey.ha_services if facts.is_this_host(one.node) and not one.stays}
+    vmids -= {one.guest.vmid for one in plan.moves if one.way is not Way.STAYS}
+    vmids -= {one.vmid for one in plan.shut_down}
+    others = facts.rest.nodes if facts.rest is not None else ()
+    found = [one for node in others for one in copies_on(node.name, survey, facts.away) if one.vmid in vmids]
+    return overwritten_by_ha(found) if found else None
+
+
+def overwritten_by_ha(copies: Sequence[Copy]) -> Check:
+    return refusal(copies, "would be overwritten if HA migrated the guest there")
+
+
+def erased(copies: Sequence[Copy]) -> Check | None:
+    """For a machine on which provd cannot look where they are."""
+    return refusal(copies, "may be erased") if copies else None
+
+
+def refusal(copies: Sequence[Copy], fate: str) -> Check:
+    commands = " and ".join(dict.fromkeys(f"`{one.given_up_by}`" for one in copies))
+    return impossible(
+        NAME,
+        f"This data is set aside, and {fate}: {_named(copies)}.",
+        advice=f"It can be newer than the guest. Save what you need. Then give it up for good with {commands}.",
+    )
+
+
+def _is_lost(places: Places, copy: Copy) -> bool:
+    """A replica is on the same storages as its guest."""
+    absence, config = places.absence, places.configs.get(copy.vmid)
+    if absence.purpose is Purpose.REMOVAL or not absence.erases:
+        return absence.leaves
+    if config is not None and not list(config.all_volumes()):
+        return False
+    pools = [one for one in places.storages.values() if one.kind == "zfspool"]
+    used = {one.storage for one in config.all_volumes()} if config is not None else set()
+    # A guest that provd has restored or started from a replica can have lost disks that its copy has.
+    if not any(vmid == copy.vmid for _, vmid in places.facts.away.set_aside):
+        pools = [one for one in pools if one.id in used] or pools
+    return not pools or any(places.is_lost(places.of_pool(one)) for one in pools)
+
+
+def _named(copies: Sequence[Copy]) -> str:
+    return listed([f"the copy of guest {one.vmid} on {one.node}" for one in copies], 20)

@@ -1,0 +1,77 @@
+"""Which copies are set aside, and what the gate does about them."""
+
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
+
+import pytest
+from attrs import evolve
+
+from absence import test_places
+from absence.test_places import REBUILD, REMOVAL, RESTART, blocked, disk, found, guest
+from provd.absence import set_aside
+from provd.absence.away import Away
+from provd.absence.gate import Gate
+from provd.absence.reader import AbsenceReader
+from provd.domain.cluster.cluster import HaService, ReplicationJob
+from provd.domain.cluster.migration import NO_GUESTS, Affinity
+from provd.domain.errors import ClusterFailed
+from provd.domain.hosts import HostOptions, Mac
+from provd.store import hosts, leftovers
+from provd.store.database import now
+
+read = test_places.read
+JOB = ReplicationJob(id="100-0", guest=100, source="pve1", target="pve3", disabled=True)
+RECORDED = Away(set_aside=frozenset({("pve3", 100)}))
+
+
+@pytest.mark.parametrize(
+    ("absence", "storage", "jobs", "away", "advice"),
+    [
+        (REBUILD, "fast", [JOB], RECORDED, "pvesr enable 100-0"),
+        (REBUILD, "fast", [JOB], Away(), "pvesr enable 100-0"),
+        (evolve(REBUILD, given_up=None), "fast", [JOB], RECORDED, "pvesr enable 100-0"),
+        (REMOVAL, "tank", [JOB], RECORDED, "pvesr enable 100-0"),
+        (REBUILD, "fast", [], RECORDED, "pve3 --dismiss replication_100"),
+        (REBUILD, "fast", None, RECORDED, "pve3 --dismiss replication_100"),
+        (REBUILD, "fast", [], Away(), ""),
+        (REBUILD, "tank", [JOB], RECORDED, ""),
+        (RESTART, "fast", [JOB], RECORDED, ""),
+        (REBUILD, "fast", [evolve(JOB, disabled=False)], RECORDED, ""),
+        (REBUILD, "fast", [JOB], Away(suspended_jobs=frozenset({"100-0"})), ""),
+    ],
+)
+async def test_a_copy_is_only_lost_once_it_is_given_up(read, absence, storage, jobs, away, advice):
+    facts = evolve(await read(absence, guest(100, disk(storage), on="pve1"), replication=jobs), away=away)
+    assert (set_aside.NAME in blocked(absence, facts)) == bool(advice)
+    if advice:
+        check = found(absence, facts, set_aside.NAME)
+        assert (check.final, advice in check.advice) == (True, True)
+
+
+async def test_the_check_does_not_promise_to_complete_a_disabled_job(read):
+    facts = await read(RESTART, replication=[JOB, evolve(JOB, id="101-0", guest=101, disabled=False)])
+    assert "off: 101-0." in found(RESTART, facts, "replication").message
+
+
+def test_the_record_of_release_0_6_counts_and_a_suspended_job_stays_disabled(db):
+    host = hosts.register(db, "pve3", Mac("02:00:00:00:00:03"), "nuc", HostOptions(), now())
+    leftovers.put(db, host.id, "replication_100", "")
+    leftovers.put_jobs(db, host.id, ["101-0", "102-0"])
+    leftovers.set_aside(db, host.id, 101, ["101-0"], "")
+    assert [one.vmid for one in set_aside.copies_on("pve3", None, Away.read(db))] == [100, 101]
+    assert leftovers.jobs(db, host.id) == ["102-0"]
+
+
+@pytest.mark.parametrize(("displaced", "priorities"), [({100}, {}), (set(), {"pve3": 2, "pve1": 1})])
+async def test_a_maintenance_does_not_end_if_ha_would_bring_the_guest(store, displaced, priorities):
+    admin = AsyncMock()
+    admin.replication_jobs.return_value, admin.guests.return_value = [JOB], [guest(100, on="pve1")[0]]
+    admin.services.return_value = [HaService(sid="vm:100", node="pve1", state="started")]
+    admin.displaced_from.return_value, admin.migrations.return_value = set(), NO_GUESTS
+    gate = Gate(None, AbsenceReader(admin), None)
+    context = SimpleNamespace(node="pve3", password=None, fleet=SimpleNamespace(store=store))
+    await gate.require_safe_return(context)
+    admin.displaced_from.return_value = displaced
+    admin.migrations.return_value = evolve(NO_GUESTS, services={100: Affinity(priorities=priorities)})
+    with pytest.raises(ClusterFailed, match="pvesr enable 100-0"):
+        await gate.require_safe_return(context)

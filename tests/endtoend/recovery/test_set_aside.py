@@ -1,0 +1,107 @@
+"""Nothing touches the copy that provd has set aside, until the owner gives it up."""
+
+import re
+import shlex
+
+from deploy.lab.cluster import contents
+from deploy.lab.cluster.programs import main as run_program
+from deploy.lab.cluster.state import HaResource, Task
+from deploy.lab.machine.packages import KERNEL, offer_updates
+from endtoend.cluster.test_members import cluster_with
+from endtoend.recovery.faulty_programs import held
+from endtoend.recovery.test_guest_tasks import actions, add_guests, guest, order
+from endtoend.updates.small_clusters import SHUT_DOWN, dry_run, run
+from provd.domain.activity import Event
+
+THREE, TWO, DISK = "/api/hosts/1", "/api/hosts/2", "pool:vm-103-disk-0"
+
+
+def only_103(world):
+    add_guests(world.cluster)
+    with world.cluster.edit() as state:
+        state.guests, state.replication = [state.guests[3]], [state.replication[1]]
+        state.guests[0].lost = []
+
+
+def write(world, node, data):
+    with world.cluster.edit() as state:
+        contents.write(state, node, DISK, data)
+
+
+def data_on(world, node):
+    return contents.read(world.cluster.read(), node, DISK)
+
+
+def follow(machine, advice):
+    program, *words = shlex.split(re.search(r"`(pvesr .*?)`", advice)[1])
+    assert run_program(machine.root, program, *words) == 0
+
+
+async def test_the_newer_data_of_a_node_that_was_dead_outlives_each_operation(tmp_path):
+    async with cluster_with(tmp_path, 3, 2, members=1) as (world, [three, two], _):
+        only_103(world)
+        write(world, "pve3", "newer")
+        await world.call("POST", f"{THREE}/snapshots")
+        await world.power_off(three)
+        await actions(world)
+        assert (await order(world, 103, "replica"))["outcome"] == "done"
+        _, checks = await dry_run(world, f"{THREE}/replace", {"old_system_is_off": True})
+        assert "set aside" not in checks
+        old_disk = {"old_system_is_off": True, "disks": [three.hardware.disks[0].serial]}
+        for method, path, body in (
+            ("POST", "/replace", old_disk | {"force": ["disks", "set aside"]}),
+            ("POST", "/rebuild", {"force": "pve3"}),
+            ("DELETE", "?cluster=remove&wipe=pve3", None),
+        ):
+            refusal = await world.call(method, THREE + path, body, expect=409)
+            assert "the copy of guest 103 on pve3" in refusal["detail"]
+
+        await world.power_on_member(three)
+        offer_updates(two.root, KERNEL)
+        refusal = await world.call("POST", f"{TWO}/update", {}, expect=409)
+        with world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:103", node="pve2"))
+        forced = await world.call("POST", f"{TWO}/rebuild", {"force": "pve2", "drain": True}, expect=409)
+        assert "if HA migrated the guest there" in forced["detail"]
+        await run(world, f"{TWO}/update", SHUT_DOWN)
+        assert (data_on(world, "pve3"), guest(world, 103).status) == ("newer", "running")
+
+        with world.cluster.edit() as state:
+            state.ha_resources.clear()
+        follow(two, refusal["detail"])
+        await run(world, f"{TWO}/maintenance")
+        assert (guest(world, 103).node, data_on(world, "pve3")) == ("pve3", f"data of {DISK}")
+
+
+async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_checks(tmp_path):
+    async with cluster_with(tmp_path, 3, members=1) as (world, [three], _):
+        only_103(world)
+        with world.cluster.edit() as state:
+            state.guests[0].status, state.replication[0].target = "running", "pve1"
+            state.guests[0].replicas = {"pve1": state.guests[0].replicas["pve2"]}
+            state.ha_resources.append(HaResource(sid="vm:103", node="pve3"))
+            state.tasks.append(Task(node="pve3"))
+        operation = await world.call("POST", f"{THREE}/maintenance", {}, expect=202)
+        await world.reported(operation, Event.OPERATION_WAITS, "vzdump")
+        write(world, "pve1", "kept")
+        with world.cluster.edit() as state:
+            state.replication[0].disable, state.tasks = True, []
+        over = await world.until_over(operation)
+        assert (over["outcome"], data_on(world, "pve1")) == ("failed", "kept")
+
+        follow(three, " ".join(over["advice"]))
+        async with held(
+            [world.cluster.machine_root("pve1")], "ha-manager", "*node-maintenance?enable*"
+        ) as reached:
+            operation = await world.call("POST", f"{THREE}/maintenance", {}, expect=202)
+            await reached()
+            with world.cluster.edit() as state:  # So provd finds it disabled, and never enables it.
+                state.replication[0].disable = True
+        assert (await world.until_over(operation))["outcome"] == "done"
+        write(world, "pve3", "kept")
+        over = await world.until_over(await world.call("DELETE", f"{THREE}/maintenance", expect=202))
+        assert (over["outcome"], world.cluster.read().ha_maintenance) == ("failed", ["pve3"])
+        assert (guest(world, 103).node, data_on(world, "pve3")) == ("pve1", "kept")
+        follow(three, over["detail"])
+        await world.until_over(await world.call("DELETE", f"{THREE}/maintenance", expect=202))
+        assert guest(world, 103).node == "pve3"
