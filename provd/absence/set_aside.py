@@ -91,7 +91,7 @@ def refusal(copies: Sequence[Copy], fate: str) -> Check:
     return impossible(
         NAME,
         f"This data is set aside, and {fate}: {_named(copies)}.",
-        advice=f"It can be newer than the guest. Save what you need. Then give it up for good with {commands}.",
+        advice=f"It can have newer data. Save what you need, then give it up for good with {commands}.",
     )
 
 

@@ -9,7 +9,7 @@ from provd.domain.operations import Kind, Outcome
 from provd.domain.steps import StepRow
 from provd.store import hosts, leftovers, operations, steps
 from provd.store.cluster import renewals
-from provd.store.database import now
+from provd.store.database import migrations, now, statements
 
 
 def renew_first(db, *, members=2, network=Outcome.DONE, kind=Kind.REBUILD):
@@ -70,3 +70,28 @@ def test_is_not_complete_after_a_failure_on_the_last_member(db):
     renewals.pause(db, step(db))
     renewals.resume(db)
     assert step(db) == Finish()
+
+
+def test_a_pause_can_be_reworded(db):
+    renew_first(db, network=Outcome.FAILED)
+    renewals.pause(db, Pause("other words", step(db).operation_id))
+    renewals.resume(db)
+    assert isinstance(step(db), Rebuild)
+
+
+@pytest.mark.parametrize(
+    ("reason", "following"),
+    [
+        ("pve1 is done, but these steps failed: network. Correct that before you resume", Rebuild),
+        ("anna paused it", Pause),
+    ],
+)
+def test_a_pause_of_release_0_6_keeps_its_meaning(db, reason, following):
+    renew_first(db, network=Outcome.FAILED)
+    renewals.pause(db, reason)
+    for column in ("accepted_troubles", "paused_for_troubles", "paused_for_operation"):
+        db.execute(f"ALTER TABLE renewals DROP COLUMN {column}")
+    for statement in statements(next(one for one in migrations() if "paused_for_operation" in one)):
+        db.execute(statement)
+    renewals.resume(db)
+    assert isinstance(step(db), following)

@@ -5,8 +5,8 @@ from collections.abc import Sequence
 
 from attrs import evolve
 
-from provd.absence.quorum import reinstall_only_node
 from provd.absence import set_aside
+from provd.absence.quorum import reinstall_only_node
 from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Cluster, Node, Survey

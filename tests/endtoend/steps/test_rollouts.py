@@ -87,7 +87,7 @@ async def until_started(world):
 
 
 async def resume(scenario, kind):
-    """Like an operator, who repairs the failed steps of a finished node, and resets one outside the cluster."""
+    """The operator repairs the failed steps of a finished node, and resets one outside the cluster."""
     world = scenario.world
     if world.rows("SELECT outcome FROM operations ORDER BY id DESC LIMIT 1") == [("done",)]:
         await scenario.post("repair")
