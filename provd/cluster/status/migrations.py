@@ -226,8 +226,18 @@ def _migration(
         found = _machine(guest, json.loads(answer), storages, replicated, answers.asked)
     else:
         return evolve(nowhere, obstacle=one_line(answer) or "it is gone")
+    kept = {job.target: _overwrites(job) for job in own if job.disabled}
+    found = evolve(found, refused={**found.refused, **kept})
     needs = config.needs((used or config.memory) if found.runs else 0)
     return evolve(found, needs=needs, replicas=frozenset(job.target for job in own))
+
+
+def _overwrites(job: ReplicationJob) -> str:
+    """A migration runs the job to its target even if that is disabled."""
+    return (
+        f"a migration would overwrite its copy on {job.target}, which is set aside "
+        f"(`pvesr enable {job.id}` gives that copy up for good)"
+    )
 
 
 def _machine(

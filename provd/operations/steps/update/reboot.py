@@ -13,7 +13,7 @@ from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch
 from provd.domain.machines.power import PowerAction, PowerFailed, PowerState
 from provd.domain.text.wording import duration
 from provd.operations.steps import absence
-from provd.operations.steps.context import Context
+from provd.operations.steps.context import Context, restart_of
 from provd.operations.steps.step import Step, Undo
 from provd.operations.steps.update import packages, shutdown, verify
 from provd.store import activity
@@ -33,12 +33,12 @@ SLOW_SECONDS = 600.0
 
 async def _has_restarted(context: Context, before: Running) -> bool:
     """Raises `ClusterFailed`."""
-    return (await shutdown.restart_of(context).progress()).boot_id != before.boot_id
+    return (await restart_of(context).progress()).boot_id != before.boot_id
 
 
 async def _restart(context: Context) -> None:
     """It holds the membership lock until the member is verified."""
-    node, restart = context.node, shutdown.restart_of(context)
+    node, restart = context.node, restart_of(context)
     if (before := context.update_progress.before_restart) is not None:  # provd was restarted.
         try:
             progress = await restart.progress()
@@ -85,7 +85,7 @@ async def _arm(context: Context) -> None:
 
 async def _withdraw(context: Context, before: Running) -> bool:
     """False: it restarts, or has. Raises `ClusterFailed`."""
-    if not await shutdown.restart_of(context).withdraw(before.boot_id):
+    if not await restart_of(context).withdraw(before.boot_id):
         return False
     await trial.end(partial(context.ask, seconds=SLOW_SECONDS))
     await context.fleet.change(lambda change: updates.withdraw_restart(change.db, context.operation.id))
@@ -129,7 +129,7 @@ async def _wait_for_boot(context: Context) -> None:
     with trio.move_on_after(seconds) as patience:
         while True:
             try:
-                progress = await shutdown.restart_of(context).progress()
+                progress = await restart_of(context).progress()
             except HostKeyMismatch:
                 seen = "another SSH server answers, as one that asks for the passphrase of a disk"
                 silent_since = trio.current_time()
