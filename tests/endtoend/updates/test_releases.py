@@ -1,4 +1,4 @@
-"""What newer releases of Proxmox VE and Ceph refuse or report during an update."""
+"""Nodes get their updates with older and newer releases of Proxmox VE and Ceph."""
 
 import re
 
@@ -34,3 +34,20 @@ async def test_a_newer_node_restarts_after_the_update_of_the_other_and_despite_o
         assert [line for line in said if "AUTH_INSECURE" in line] == [
             "Ceph has recovered: HEALTH_ERR; AUTH_INSECURE_SERVICE_KEY_TYPE"
         ]
+
+
+async def test_a_new_node_of_release_8_gets_the_free_repository(world):
+    await world.start()
+    machine = world.machine(release="8.4")
+    host = await world.register(machine, options={"profile": {"repositories": "no-subscription"}})
+    operation = await world.rebuild(host)
+    world.power_on(machine)
+    over = await world.until_over(operation)
+    assert (over["outcome"], world.rows("SELECT * FROM leftovers")) == ("done", []), await world.messages(
+        over
+    )
+    sources = machine.root / "etc/apt/sources.list.d"
+    assert (sources / "pve-enterprise.list").read_text().startswith("# deb ")
+    assert (
+        "bookworm\nComponents: pve-no-subscription" in (sources / "provd-no-subscription.sources").read_text()
+    )
