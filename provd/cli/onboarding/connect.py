@@ -67,6 +67,11 @@ def disconnect(client: Client, force: bool, yes: bool) -> None:
 
     That removes its API token and SSH key. The nodes keep running.
     """
+    click.echo(
+        "That ends a rollout, the update schedule and the saving of settings. Accounts lose their roles, "
+        "unless provisioning.yaml names the cluster.",
+        err=True,
+    )
     confirm("Remove provd's access from the cluster?", yes)
     left = client.request("DELETE", PATH, force=str(force).lower())["left"]
     click.echo("Disconnected" + ("" if left else ". The cluster no longer accepts token and key"), err=True)

@@ -1,0 +1,42 @@
+"""Follows the advice for a guest that has lost one volume and kept another."""
+
+import re
+
+import pytest
+
+from contract.backends import ROOT
+from contract.scratch import SIZE
+from provd.domain.cluster.fates import GuestRemains, Place, VolumeFate, fate_of
+from provd.manual.pages import pages
+
+
+def advised_page(kind, lost, kept, at):
+    volumes = [VolumeFate(*lost, Place.ABSENT), VolumeFate(*kept, Place.PRESENT)]
+    message = fate_of(GuestRemains(vmid=100, kind=kind, node="pve1", volumes=volumes), at).message
+    [name] = re.findall(r"`provd manual ([\w-]+)`", message)
+    return pages()[name].text
+
+
+@pytest.mark.parametrize("in_backup", [0, 1])
+@pytest.mark.parametrize(("kind", "lost", "kept"), [("lxc", "rootfs", "mp0"), ("qemu", "scsi0", "scsi1")])
+async def test_the_advised_restore_keeps_the_volume_that_is_left(pve, scratch, kind, lost, kept, in_backup):
+    node, new = pve.nodes[0], f"{pve.pool}:{SIZE}"
+    create, path = (scratch.container, ",mp=/srv") if kind == "lxc" else (scratch.machine, "")
+    second = f"--{kept} {new}{path},backup={in_backup}"
+    disks = await create(f"--{lost} {new} {second}")
+    await scratch.write(node, disks[lost], "system")
+    backup = await scratch.backup()
+    await scratch.write(node, disks[kept], "only copy")
+    await node.output(f"pvesm free {disks[lost]}")
+    scratch.afterwards(node.output, f"rm -f {ROOT}/root/{scratch.vmid}.conf")
+
+    page = advised_page(kind, (lost, disks[lost]), (kept, disks[kept]), backup.at)
+    [script] = (one for one in re.findall(r"```sh\n(.*?)```", page, re.DOTALL) if f"--{kept}" in one)
+    script = re.sub(r" (?=/etc/|/root/)", f" {ROOT}", re.sub(r"\b12[01]\b", str(scratch.vmid), script))
+    script = script.replace("local-lvm:16", f"{new} {second}" if in_backup else new)
+    for command in script.replace("BACKUP", backup.volume).splitlines():
+        await node.output(command)
+
+    after = await scratch.disks()
+    assert (after[kept], "unused0" in after) == (disks[kept], bool(in_backup))
+    assert [await scratch.read(node, after[key]) for key in (lost, kept)] == ["system", "only copy"]
