@@ -10,9 +10,9 @@ from deploy.lab.cluster.ha_manager import ha_manager
 from deploy.lab.cluster.locked_file import replace_file
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.network import getent, ifreload, ip
-from deploy.lab.cluster.pveum import pveum
+from deploy.lab.cluster.pveum import pveum, ticket_script
 from deploy.lab.cluster.replication import pvesr
-from deploy.lab.cluster.services import cluster_of, meet_members
+from deploy.lab.cluster.services import cluster_of, meet_members, pmxcfs
 from deploy.lab.cluster.status import Partition, links, membership, quorum_information
 from deploy.lab.cluster.systemctl import systemctl
 
@@ -63,6 +63,10 @@ def _reload_key(machine: Machine) -> None:
                 node.online = Path(node.root, "etc/corosync/authkey").read_bytes() == key
 
 
+def perl(machine: Machine, words: list[str]) -> int:
+    return (ticket_script if "-MPVE::AccessControl" in words else guests.perl)(machine, words)
+
+
 PROGRAMS: dict[str, Callable[[Machine, list[str]], int]] = {
     "ceph": ceph.ceph,
     "ceph-volume": ceph.ceph_volume,
@@ -74,7 +78,8 @@ PROGRAMS: dict[str, Callable[[Machine, list[str]], int]] = {
     "ifreload": ifreload,
     "ip": ip,
     "pct": guests.pct,
-    "perl": guests.perl,
+    "perl": perl,
+    "pmxcfs": pmxcfs,
     "pveceph": ceph.pveceph,
     "pvecm": pvecm.run,
     "pvesh": guests.pvesh,

@@ -9,6 +9,7 @@ import uuid
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Token
+from deploy.lab.cluster.tickets import Authority
 
 ROLES = {"PVEAuditor": ["Datastore.Audit", "Sys.Audit", "VM.Audit"]}
 """The supported privileges of some roles."""
@@ -48,6 +49,12 @@ def pveum(machine: Machine, words: list[str]) -> int:
                 return _add_token(state, user, name, expire, _policy(machine))
             case _:
                 return _die(f"the simulated pveum does not support: {' '.join(words)}")
+    return 0
+
+
+def ticket_script(machine: Machine, words: list[str]) -> int:
+    """A Perl script that calls `assemble_ticket`, which only reads /etc/pve."""
+    print(Authority(machine.pve, cluster_of(machine).read()).ticket(words[-1]))
     return 0
 
 

@@ -8,6 +8,7 @@ import os
 import re
 import secrets
 import shutil
+import subprocess
 import time
 from pathlib import Path
 
@@ -20,6 +21,8 @@ from deploy.lab.cluster.network import reaches_members, resolve
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 
 UNITS = ("corosync", "pve-cluster", "pve-ha-crm", "pve-ha-lrm", "pvedaemon", "pveproxy")
+LOCAL_PID = "/run/pve-cluster.pid"
+"""Only `pmxcfs -l` writes it here."""
 
 
 def cluster_of(machine: Machine) -> Cluster:
@@ -162,6 +165,8 @@ def start_pve_cluster(machine: Machine) -> None:
 
     A corosync.conf in its database is copied to /etc/corosync. A new database gets the one from there.
     """
+    if machine.path(LOCAL_PID).exists():
+        _end_local_mode(machine)
     if machine.read().pve_cluster:
         return
     cluster = cluster_of(machine)
@@ -178,6 +183,32 @@ def start_pve_cluster(machine: Machine) -> None:
             pass  # whether it has quorum
     else:
         machine.mount()
+
+
+def pmxcfs(machine: Machine, words: list[str]) -> int:
+    """Only `-l`, in a cluster of one. A sleeping process stands in for the daemon."""
+    cluster = cluster_of(machine)
+    assert (words, len(cluster.read().nodes)) == (["-l"], 1), f"not simulated: {words}"
+    if machine.read().pve_cluster:
+        return 255
+    machine.mount_cluster(cluster.pve)
+    daemon = subprocess.check_output(["/bin/sh", "-c", "sleep 600 >/dev/null 2>&1 & echo $!"])
+    machine.path(LOCAL_PID).parent.mkdir(exist_ok=True)
+    machine.path(LOCAL_PID).write_bytes(daemon)
+    return 0
+
+
+def _end_local_mode(machine: Machine) -> None:
+    machine.path(LOCAL_PID).unlink()
+    if (machine.pve / "corosync.conf").exists():
+        return
+    cluster = cluster_of(machine)
+    with cluster.edit() as state:
+        state.name, state.read_only_until = None, 0
+        state.nodes[machine.read().hostname].online = True
+        for directory in (cluster.pve, machine.database):
+            (directory / "corosync.conf").unlink(missing_ok=True)
+    machine.mount_cluster(cluster.pve)
 
 
 def stop_pve_cluster(machine: Machine) -> None:

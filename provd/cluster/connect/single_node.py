@@ -12,10 +12,10 @@ from provd.domain.hosts import IPAddress
 from provd.system.polling import Pauses
 from provd.system.ssh import Session
 
-CREATE_SECONDS = 180.0
+CREATE_SECONDS = 300.0
 VERIFY_SECONDS = 60.0
-OTHER_ADDRESS = 3
-"""The exit status of the script if it has not begun."""
+NOT_BEGUN, UNDONE = 3, 4
+"""Exit statuses of the script."""
 
 _SCRIPT = files(__package__).joinpath("single_node.sh").read_text()
 
@@ -55,11 +55,16 @@ class ClusterOfOne:
         """
         with trio.fail_after(CREATE_SECONDS):
             done = await session.run(shell(_SCRIPT, self.name, str(self.link)))
-        if done.exit_status == OTHER_ADDRESS:
+        if done.exit_status == NOT_BEGUN:
             raise ClusterFailed(f"{root.node_name} was not changed, because {done.last_lines}")
+        if done.exit_status == UNDONE:
+            raise ClusterFailed(
+                f"`pvecm create` failed, and {root.node_name} is a single node again: {done.last_lines}",
+                advice=["Remove the cause, which `journalctl -u corosync` may show there, and connect again"],
+            )
         if done.exit_status != 0:
             raise ClusterFailed(
-                f"`pvecm create` failed on {root.node_name}: {done.last_lines}",
+                f"`pvecm create` failed on {root.node_name}, and could not be undone: {done.last_lines}",
                 advice=["No guest can start there while corosync is down: see `journalctl -u corosync`"],
             )
         problem, pauses = "it has no quorum", Pauses(1.0)

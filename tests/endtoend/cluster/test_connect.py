@@ -177,6 +177,29 @@ async def test_a_single_node_becomes_a_cluster_only_with_consent(unconnected, tm
     assert (await world.call("GET", "/api/cluster"))["name"] == "home"
 
 
+@pytest.mark.parametrize("can_undo", [True, False])
+async def test_a_failed_creation_is_undone(unconnected, can_undo):
+    world, root = unconnected, unconnected.members["pve1"].root
+    with world.cluster.edit() as state:
+        state.name, state.faults.corosync_fails = None, True
+        state.guests.append(Guest(vmid=100, node="pve1"))
+    for file in (world.cluster.pve / "corosync.conf", *root.glob("etc/corosync/*")):
+        file.unlink()
+    if not can_undo:
+        (root / "usr/local/bin/pmxcfs").write_text("#!/bin/sh\nexit 255\n")
+    before = access_in(world)
+    said = (await connect(world, 502, create_cluster="home"))["detail"]
+    assert (root / "etc/pve/nodes/pve1/qemu-server/100.conf").exists()
+    if not can_undo:
+        assert ("could not be undone" in said, (root / "etc/corosync/authkey").exists()) == (True, True)
+        return
+    assert "pve1 is a single node again" in said
+    assert (world.cluster.read().name, [*root.glob("etc/corosync/*")], access_in(world)) == (None, [], before)
+    world.set_faults(corosync_fails=False)
+    await connect(world, create_cluster="home")
+    assert [guest.status for guest in world.cluster.read().guests] == ["running"]
+
+
 async def test_only_the_inspected_machine_and_the_selected_disk_are_erased(unconnected):
     world, config = unconnected, unconnected.lab.configuration
     await connect(world)
