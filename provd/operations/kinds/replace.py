@@ -7,7 +7,7 @@ from provd.domain.hosts import Host
 from provd.domain.operations import Departure, Operation, OperationOptions
 from provd.operations.kinds.definition import Phase
 from provd.operations.kinds.rebuild import REBUILD, prepare_installation
-from provd.operations.steps import autostart, backups, dead_member, last_node, leave
+from provd.operations.steps import autostart, backups, boot, dead_member, join, last_node, leave, set_up
 from provd.operations.steps.context import Services
 from provd.operations.steps.step import Situation, Step
 from provd.store.cluster import departures, replacements, safeguards, snapshots
@@ -45,6 +45,15 @@ def _start(
 def _instead_of(step: Step) -> tuple[Step, ...]:
     if step is leave.LEAVE:
         return LOCK_OUT
+    if step in (
+        boot.BOOT,
+        boot.START_INSTALLER,
+        boot.INSTALL,
+        boot.START_SYSTEM,
+        set_up.LOG_IN,
+        join.CONFIRM,
+    ):
+        return (last_node.while_old_system_is_off(step),)
     return () if step in (leave.LEAVE_OFFLINE, autostart.START_GUESTS) else (step,)
 
 

@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from functools import partial
 from importlib.resources import files
 
+import trio
 from attrs import evolve, frozen
 
 from provd.cluster.api.member import check_certificate
@@ -19,7 +20,9 @@ from provd.domain.cluster.recognition import MemberMachine
 from provd.domain.cluster.revival import Revival
 from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed
 from provd.domain.hosts import IPAddress
+from provd.domain.lifecycle import ANSWERED
 from provd.operations.steps.context import Context
+from provd.operations.steps.step import Step
 from provd.preflight.replacement.last_node import held_back, open_cluster_files, still_running
 from provd.profile import cluster_files
 from provd.profile.cluster_files.prepare import ClusterFiles
@@ -37,6 +40,8 @@ SOURCE = "run/provd-cluster-files"
 HELD_BACK = "held_back"
 """A leftover that only the owner can resolve."""
 
+WATCH_SECONDS = 2.0
+
 WRITE = files(cluster_files).joinpath("write.sh").read_text()
 
 
@@ -45,6 +50,41 @@ async def require_others_off(context: Context, revival: Revival) -> None:
     if running := await context.services.old_machines.running(revival.others):
         check = still_running(running)
         raise CannotInstall(check.message, advice=["Switch them off. If they work, replace the host again."])
+
+
+def while_old_system_is_off(step: Step) -> Step:
+    """No cluster is left to lock the old system out, so the step ends as soon as that answers.
+
+    Only for steps before the files are restored, which can give the new system the old certificate.
+    """
+
+    async def do(context: Context) -> str | None:
+        if context.revival is None:
+            return await step.do(context)
+        runs = partial(context.services.old_machines.members.is_running, MemberMachine(name=context.node))
+
+        async def watch(scope: trio.CancelScope) -> None:
+            while not await runs():  # noqa: ASYNC110  # Nothing signals its start.
+                await trio.sleep(WATCH_SECONDS)
+            scope.cancel(reason="the old system answers")
+
+        try:
+            async with trio.open_nursery() as nursery:
+                nursery.start_soon(watch, nursery.cancel_scope)
+                result = await step.do(context)
+                nursery.cancel_scope.cancel(reason="the step is done")
+                return result
+        except ExceptionGroup as group:
+            # With one address for both, the login can meet the old system before the watch does.
+            if not await runs():
+                raise group.exceptions[0] from None
+        advice = ["Switch it off, and replace the host again."]
+        if context.host.state not in ANSWERED:
+            advice.append("To keep it instead, mark the host as ready.")
+        cause = f"The old system of {context.node} runs again, at the address that the new one gets."
+        raise CannotInstall(cause, advice=advice)
+
+    return evolve(step, do=do)
 
 
 @frozen

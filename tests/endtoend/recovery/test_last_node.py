@@ -173,3 +173,21 @@ async def test_a_node_that_answers_keeps_the_configuration_from_being_written(tm
         over = await install(world, host, machine, operation)
         assert (over["outcome"], "still answer: pve1" in over["detail"]) == ("failed", True)
         assert not (machine.root / "etc/pve/corosync.conf").exists()
+
+
+async def test_an_old_machine_that_returns_ends_the_replacement_and_can_stay(tmp_path):
+    async with cluster_of(tmp_path, 2) as (world, [old], [host]):
+        path, new = f"/api/hosts/{host['id']}", world.machine(4)
+        await world.call("POST", f"{path}/snapshots")
+        await world.power_off(old)
+        request = {**WORD, "mac": new.mac, "serial": new.serial, "cards": {"enp2s0": new.mac}}
+        operation = await world.call("POST", f"{path}/replace", request, expect=202)
+        await world.until(host, "pxe_ready")
+        world.power_on(old)
+        over = await world.until_over(operation)
+        assert (over["outcome"], "old system of pve2 runs again" in over["cause"]) == ("failed", True)
+        assert (await world.request_script(new.mac)).status_code == 404
+        await world.call("POST", f"{path}/ready")
+        kept = await world.host(host)
+        assert (kept["state"], kept["mac"]) == ("ready", old.mac)
+        await world.call("POST", f"{path}/snapshots")
