@@ -52,8 +52,11 @@ REPAIRS = (
     guests.RETURN_GUESTS,
     ceph.WAIT_FOR_CEPH,
     backups.RESTORE_GUESTS,
+    set_up.CHECK_RESTART,
 )
 """The steps that can resolve a leftover on a running member, in order."""
+
+_CHANGE_THE_BOOT = (restore.PACKAGES, restore.FILES, set_up.PROFILE, versions.MATCH_VERSIONS)
 
 NEEDS_KEY = (
     "provd can only log in to nodes of the cluster, with its own SSH key. `provd cluster connect` creates it"
@@ -88,8 +91,9 @@ def _start_repair(
     change.note(NewActivity(event=Event.REPAIR_STARTED, message=message, host_id=host.id))
 
 
-def _if_owed(step: Step, *causes: Step) -> Step:
-    return evolve(step, when=lambda it: any(one.name in it.owed for one in causes or [step]))
+def _if_owed(step: Step) -> Step:
+    causes = (step, *_CHANGE_THE_BOOT) if step is set_up.CHECK_RESTART else (step,)
+    return evolve(step, when=lambda it: any(one.name in it.owed for one in causes))
 
 
 PROFILE = Definition(
@@ -98,17 +102,7 @@ PROFILE = Definition(
 )
 
 REPAIR = Definition(
-    phases=[
-        Phase(
-            State.READY,
-            "Repair",
-            [
-                set_up.LOG_IN,
-                *map(_if_owed, REPAIRS),
-                _if_owed(set_up.CHECK_RESTART, set_up.PROFILE, versions.MATCH_VERSIONS),
-            ],
-        )
-    ],
+    phases=[Phase(State.READY, "Repair", [set_up.LOG_IN, *map(_if_owed, REPAIRS)])],
     on_start=_start_repair,
     strict=True,
 )

@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
-from provd.domain.errors import DeadlinePassed
+from provd.domain.errors import ClusterFailed, DeadlinePassed, ProfileFailed
 from provd.domain.lifecycle import State
 from provd.installer import first_boot
 from provd.operations.steps.context import Context
@@ -17,8 +17,12 @@ from provd.profile.apply import take_steps
 from provd.profile.network import check_network
 from provd.profile.restore.kernel.next_boot import keep_cards, keep_names
 from provd.store import images
+from provd.updates.boot.checks import check_next_boot
+from provd.updates.boot.facts import read_next_boot
 
 ANSWER_SECONDS = 60.0
+BOOT_CHECK_SECONDS = 1800.0
+"""It may have to build the initrd of each kernel."""
 
 RESTART_WANTED = """\
 [ ! -e "${PROVD_ROOT:-}/run/provd-restart-wanted" ] || echo yes
@@ -79,18 +83,38 @@ async def _profile(state: State, context: Context) -> str:
     return await take_steps(context, context.run, [step for step in steps if step.state is state])
 
 
+async def _secure_cards(context: Context) -> None:
+    if taken_back := await keep_cards(context.run):
+        await context.report(Event.PROFILE_FAILED, taken_back, Level.WARNING)
+    await keep_names(context.run)
+
+
 async def _restart(context: Context) -> None:
     with context.services.deadlines.deadline(context.host_id, State.FIRST_BOOT):
-        if taken_back := await keep_cards(context.run):
-            await context.report(Event.PROFILE_FAILED, taken_back, Level.WARNING)
-        await keep_names(context.run)
+        await _secure_cards(context)
         await first_boot.restart_if_needed(context, context.ssh)
+
+
+async def _boot_obstacles(context: Context) -> str:
+    """It first secures the network cards, because a power cut restarts the member without any check."""
+    try:
+        with trio.fail_after(BOOT_CHECK_SECONDS):
+            await _secure_cards(context)
+            checks = check_next_boot(context.node, await read_next_boot(context.run))
+    except (ClusterFailed, ProfileFailed, trio.TooSlowError) as exc:
+        return f"provd could not prepare its next boot: {str(exc) or 'it took too long'}."
+    return " ".join(f"{one.message} {one.advice}".strip() for one in checks if one.blocks)
 
 
 async def _check_restart(context: Context) -> str:
     if not await _ask_member(context, shell(RESTART_WANTED)):
         return "none is needed"
-    message = f"restart {context.node} to apply the changes to its kernel"
+    node = context.node
+    await context.owe(CHECK_RESTART.name, "provd has not checked its next boot. Repair it before a restart.")
+    if obstacles := await _boot_obstacles(context):
+        message = f"do not restart {node} yet. {obstacles} Then repair the host"
+        raise context.incomplete(Event.PROFILE_FAILED, message)
+    message = f"restart {node} to apply the changes to its kernel: `provd host restart {node}`"
     await context.report(Event.PROFILE_APPLIED, message, Level.WARNING)
     return message
 
