@@ -167,9 +167,18 @@ class UpdateScheduler:
             stored.add_run(change.db, opening, Run(at=change.at, result=RunResult.RUNNING, message=message))
 
         self.fleet.store.read(require_free)
+        for host in chosen:
+            self._refuse_failed_kernel(host)
         request = evolve(request, hosts=tuple(host.id for host in chosen))
         await self.renewer.start(request, STARTED_BY, Kind.UPDATE, Scheduled(opening.closes_at, claim))
         return True
+
+    def _refuse_failed_kernel(self, host: Host) -> None:
+        """The update would refuse it too, but that failure would suspend the schedule."""
+        last = self.pending.last(host)
+        found = last.updates if last is not None and isinstance(last.updates, Updates) else Updates()
+        if checks := self.pending.check_kernel(host.hostname, found, unattended=True):
+            raise BlockedByChecks(checks[0].message, checks)
 
     async def _has_work(self, host: Host, request: ClusterUpdateRequest) -> bool:
         """Also if that is unknown. A member that is busy was not asked."""

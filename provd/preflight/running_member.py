@@ -61,7 +61,7 @@ class MemberChecks:
         if found.report.blockers:
             return found
         name, why = found.facts.name, found.updates.restart_expected
-        checks = check_updates(name, found.updates)
+        checks = [*check_updates(name, found.updates), *self.pending.check_kernel(name, found.updates)]
         if why and restart:
             checks.append(ok("restart", f"provd restarts {name}, because {why}."))
             return await self._restart(_with(found, checks), WITHOUT_RESTART, is_updated=True)
@@ -74,6 +74,7 @@ class MemberChecks:
     async def restart(self, host_id: HostId, choice: GuestChoice) -> CheckedMember:
         """Raises `NotFound`."""
         found = await self._ask(host_id, "restarted", choice, refresh=False)
+        found = _with(found, self.pending.check_kernel(found.facts.name, evolve(found.updates, packages=())))
         if found.updates.is_unfinished:
             message = f"dpkg has not finished an installation on {found.facts.name}."
             found = _with(found, [impossible("packages", message, advice="Run `dpkg --configure -a` on it.")])

@@ -9,6 +9,7 @@ from attrs import evolve, field, frozen
 
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
+from provd.domain.checks import Check
 from provd.domain.cluster.updates import UpdateReport, Updates
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import Host
@@ -18,6 +19,7 @@ from provd.store.cluster import updates
 from provd.store.database import Db, now
 from provd.store.host_changes import Fleet
 from provd.updates import commands, download
+from provd.updates.failed_kernels import check_kernel
 from provd.updates.replies import parse_updates
 
 READ_SECONDS = 240.0
@@ -45,6 +47,9 @@ class PendingUpdates:
 
     def last(self, host: Host) -> UpdateReport | None:
         return self.fleet.store.read(lambda db: updates.report_of(db, host.id))
+
+    def check_kernel(self, name: str, found: Updates, *, unattended: bool = False) -> list[Check]:
+        return check_kernel(name, found, self.fleet.store.read(updates.failed_kernels), unattended=unattended)
 
     async def ask(self, host: Host, *, refresh: bool = True) -> Updates | str:
         """Returns the reason if the member does not answer. `refresh`: download the package lists first."""

@@ -8,7 +8,7 @@ from attrs import frozen
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.versions import is_older
 
-_KERNEL = re.compile(r"(?:proxmox-kernel|pve-kernel|linux-image)-\d+\.\d+\.\d+.*")
+_KERNEL = re.compile(r"(?:proxmox-kernel|pve-kernel|linux-image)-(\d+\.\d+\.\d+.*?)(?:-signed|-unsigned)?")
 _ACTIVE_AFTER_RESTART = ("intel-microcode", "amd64-microcode", "dbus", "dbus-daemon")
 
 
@@ -115,6 +115,15 @@ class Updates:
             for one in self.packages
             if (one.is_kernel and not self.kernel_pinned) or one.acts_at_boot
         )
+
+    @property
+    def expected_kernel(self) -> str:
+        """Like `next_kernel`, after the pending packages are installed."""
+        newest = self.next_kernel or self.kernel
+        for name in self.restart_packages:
+            if (kernel := _KERNEL.fullmatch(name)) and is_older(newest, kernel[1]):
+                newest = kernel[1]
+        return newest
 
     @property
     def restart_expected(self) -> str:

@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from datetime import timedelta
+from functools import partial
 
 import trio
 from attrs import frozen
@@ -23,6 +24,7 @@ from provd.profile.restore.kernel import drivers
 from provd.profile.scripts import HELPERS
 from provd.store import leftovers
 from provd.store.cluster import lags as stored_lags
+from provd.store.cluster.updates import failed_kernels
 from provd.store.database import now
 from provd.system.ssh import Completed
 from provd.updates import ceiling, commands
@@ -216,8 +218,20 @@ async def _prepare_restart(context: Context, failure: Reason | None = None) -> N
         raise UpdateFailed(failure.cause, evidence=failure.evidence, advice=[advice])
     if found.next_kernel not in ("", found.kernel) and not found.kernel_pinned:
         await _keep_drivers(context, found)
+        await _avoid_failed_kernel(context, found)
     if found.restart_due and (done := await _run(context, shell(HELPERS + "restart_wanted"))).exit_status:
         raise ClusterFailed(done.last_lines)
+
+
+async def _avoid_failed_kernel(context: Context, found: Updates) -> None:
+    """A new system restarts without a trial, so it would have no way back."""
+    if node := context.fleet.store.read(failed_kernels).get(found.next_kernel):
+        await drivers.pin(partial(_run, context), found.kernel)
+        message = (
+            f"kernel {found.next_kernel} did not work on {node}, so provd has pinned {found.kernel}. It gets "
+            "no newer one until you run `proxmox-boot-tool kernel unpin` and `proxmox-boot-tool refresh`"
+        )
+        await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
 
 
 async def _keep_drivers(context: Context, found: Updates) -> None:

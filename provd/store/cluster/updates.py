@@ -61,6 +61,22 @@ def outdated(db: Db) -> frozenset[str]:
     return frozenset(row["hostname"] for row in rows)
 
 
+def failed_kernels(db: Db) -> dict[str, str]:
+    """Each with a node on which its last trial failed, and that does not run it by now."""
+    rows = db.execute(
+        """SELECT next_kernel, hostname, steps.outcome = 'failed'
+                  AND json_extract(report, '$.kernel') IS NOT next_kernel AS has_failed
+             FROM updates CROSS JOIN steps USING (operation_id) CROSS JOIN operations ON id = operation_id
+                  LEFT JOIN pending_updates USING (host_id)
+            WHERE old_kernel != '' AND before_restart IS NOT NULL
+              AND (name, steps.outcome) IN
+                  (VALUES ('wait_for_boot', 'failed'), ('check_kernel', 'failed'), ('check_kernel', 'done'))
+            ORDER BY operation_id"""
+    )
+    last = {(row["next_kernel"], row["hostname"]): row["has_failed"] for row in rows}
+    return {kernel: node for (kernel, node), has_failed in last.items() if has_failed}
+
+
 def begin(db: Db, operation_id: OperationId, *, may_restart: bool, shut_down_guests: bool = False) -> None:
     db.execute(
         "INSERT INTO updates (operation_id, may_restart, shut_down_guests) VALUES (?, ?, ?)",

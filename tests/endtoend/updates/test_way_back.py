@@ -10,6 +10,7 @@ from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
 from endtoend.cluster.test_renewal import RENEWAL, until
 from endtoend.updates.small_clusters import SHUT_DOWN, in_daemon, run, running, with_gpu
+from endtoend.updates.test_scheduled import last_run, open_window
 from endtoend.updates.test_update import UPDATE, calls, places
 from provd.domain.activity import Event
 from provd.operations.steps.update import reboot, verify
@@ -28,7 +29,7 @@ async def failed_update(world):
 
 
 async def test_a_kernel_without_network_is_given_up(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), with_gpu(101, "pve2")]
         for machine in (two, three):
@@ -42,7 +43,18 @@ async def test_a_kernel_without_network_is_given_up(tmp_path):
         assert Event.UPDATE_FELL_BACK in await world.events(over)
         assert (two.boots, running_kernel(two.root)) == (boots + 2, FIRST_KERNEL)
         assert (places(world), running(world)) == (before, {100, 101})
+
+        # A new schedule accepts earlier failures, but not their kernel.
+        await world.call("DELETE", RENEWAL, expect=204)
+        await open_window(world, 5)
+        refusal = f"pve3 would boot kernel {NEW_KERNEL}, which did not work on pve2."
+        assert refusal in (await last_run(world, "not_started"))["last_run"]["message"]
         assert not calls(three, "--force-confold")
+        update = f"/api/hosts/{hosts[1]['id']}/update"
+        checks = (await world.call("POST", f"{update}?dry_run=true", {}))["checks"]
+        assert [one["result"] for one in checks if one["message"] == refusal] == ["warning"]
+        assert refusal in await world.messages(await run(world, update))
+        assert running_kernel(three.root) == NEW_KERNEL
 
 
 @pytest.mark.parametrize("has_one_time_entry", [True, False])

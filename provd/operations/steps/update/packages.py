@@ -64,13 +64,19 @@ async def wait_for_apt(context: Context) -> None:
         raise DeadlinePassed(reported or f"provd cannot log in to {context.node} over SSH")
 
 
+def _checks(context: Context, found: Updates) -> list[Check]:
+    pending, unattended = context.services.member_checks.pending, context.operation.started_by == STARTED_BY
+    kernel = pending.check_kernel(context.node, found, unattended=unattended)
+    return [*check_updates(context.node, found), *kernel]
+
+
 async def _check(context: Context) -> str:
     if context.operation.started_by == STARTED_BY:  # It may have waited for the one that has failed.
         context.fleet.store.read(schedule.require_no_failure)
     await _wait_for_download(context)
     await wait_for_apt(context)
     found = await read_updates(context, refresh=True)
-    checks = check_updates(context.node, found)
+    checks = _checks(context, found)
     refuse_if_blocked(checks)
     for one in checks:
         if one.result is Result.WARNING:
@@ -127,7 +133,7 @@ async def _install(context: Context) -> str:
     await context.services.membership_lock.acquire(context.operation)
     if not await has_started(context):
         found = await read_updates(context, refresh=False)
-        refuse_if_blocked(check_updates(context.node, found))
+        refuse_if_blocked(_checks(context, found))
         if not found.packages:
             return "there are none"
         before = await what_works(context, with_guests=True)
