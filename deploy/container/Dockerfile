@@ -29,6 +29,8 @@ USER provd
 VOLUME /var/lib/provd
 # For the socket of the commands, and the record that compose.yaml describes.
 ENV RUNTIME_DIRECTORY=/dev/shm/provd
+# With a network of its own, provd has to ask in which guest it runs.
+ENV PROVD_CONTAINER=1
 HEALTHCHECK --start-period=1m CMD ["curl", "-fsS", "--unix-socket", "/dev/shm/provd/provd.sock", "http://localhost/healthz"]
 ENTRYPOINT ["provd"]
 CMD ["serve"]

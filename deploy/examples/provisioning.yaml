@@ -69,6 +69,8 @@ proxmox:
   #snapshots: true
   # The most that a rebuild archives of the files that it does not restore. 0: nothing.
   #archive_limit: 4GiB
+  # The ID of the guest in which provd runs, or 0 for none. Default: provd finds it by its MAC address.
+  #own_guest: null
 
 credentials:
   # crypt(3) hash of the root password for new hosts. Create it with: mkpasswd -m yescrypt (package whois)

@@ -36,6 +36,12 @@ def port(value: object) -> int:
     return value
 
 
+def guest_id(value: object) -> int:
+    if isinstance(value, bool) or not isinstance(value, int) or not (value == 0 or 100 <= value < 10**9):
+        raise Invalid("must be the ID of a guest, such as 100, or 0 for none")
+    return value
+
+
 def web_url(url: str) -> str:
     """An http or https URL, without a trailing slash, query, fragment or password."""
     match = WEB_URL.fullmatch(url)

@@ -33,6 +33,7 @@ from provd.config.fields import (
     Timezone,
     WebUrl,
     fingerprint,
+    guest_id,
     host_header,
     interface_name,
     inventory_id,
@@ -176,6 +177,8 @@ class ProxmoxSection:
     """Take a snapshot of each member daily and after each operation."""
     archive_limit: Size = 4 << 30
     """For the files that a rebuild archives because it does not restore them. 0: it archives none."""
+    own_guest: Annotated[int, guest_id] | None = None
+    """The guest in which provd runs; 0 for none. None: provd finds it by its MAC address."""
     installer_url: WebUrl = ""
     """Another web server that has vmlinuz, initrd.img and proxmox.iso. Empty: provd's own images."""
     api_port: Port = 8006

@@ -208,6 +208,7 @@ class Preflight:
             busy=operations.busy(db, host),
             protected=self._protection.permanent(host),
             own_guest=self._protection.own_guest_on(host),
+            own_doubt=self._protection.own_guest.doubt,
             server_type=server_type,
             product=product,
             plan=plan_or_reason(self._config, server_type, host),

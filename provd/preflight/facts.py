@@ -114,6 +114,8 @@ class Facts(AbsenceFacts):
     """Why the host must not be erased, as a sentence without full stop."""
     own_guest: str = ""
     """If provd runs in a guest on the host: a sentence that says so, without full stop."""
+    own_doubt: str = ""
+    """Why provd cannot tell that."""
     server_type: ServerType | None
     product: Product = Product.PVE
     """What the rebuild installs."""

@@ -271,6 +271,8 @@ class Copies:
             await self.connection.own_guest.update(member, await read_guests(member))
             guest = self.connection.own_guest.last
             others = {one.name for one in found if one.ip is not None and not is_own(one.ip)}
+            if self.connection.own_guest.doubt and len(found) == 1:  # Of two nodes, one is elsewhere.
+                others.clear()
             return {one.name for one in found if one.online}, others - {guest.node if guest else ""}
         await self.lockout.look()
         return set(self.members), set()

@@ -31,6 +31,7 @@ WHEN_IDLE = (
     PUBLIC_URL,
     "server.allowed_hosts",
     "proxmox.drain",
+    "proxmox.own_guest",
     "proxmox.iso_mirror",
     "proxmox.api_port",
     "ssh.user",

@@ -1,5 +1,6 @@
 """The network identity of the machine that provd runs on."""
 
+import os
 import socket
 import sys
 from contextlib import suppress
@@ -20,6 +21,11 @@ def own_macs() -> frozenset[str]:
         with suppress(OSError):  # the interface has just been removed
             found.add(file.read_text().strip().lower())
     return frozenset(found - {"", "00:00:00:00:00:00"})
+
+
+def hides_cards() -> bool:
+    """Whether this is provd's container image, and sees no network card of the machine around it."""
+    return "PROVD_CONTAINER" in os.environ and not any(SYS_NET.glob("*/device"))
 
 
 def gateway_macs() -> frozenset[str]:

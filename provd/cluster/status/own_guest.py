@@ -8,7 +8,7 @@ from urllib.parse import quote
 from provd.cluster.api.member import Member
 from provd.cluster.api.responses import MemberRefused, unexpected
 from provd.domain.cluster.cluster import Guest
-from provd.system.own_machine import own_macs
+from provd.system.own_machine import hides_cards, own_macs
 
 log = logging.getLogger("provd.cluster")
 
@@ -19,15 +19,30 @@ class OwnGuest:
     def __init__(self, macs: Callable[[], Collection[str]] = own_macs) -> None:
         self.last: Guest | None = None
         """As the cluster listed it last. None: provd is not known to run in a guest of the cluster."""
+        self.named: int | None = None
+        """The owner's word, for when no MAC address tells. 0: provd runs in no guest."""
         self._macs = macs
         self._others: set[int] = set()
         """Guests that are not it. provd cannot become one of them without a restart."""
+
+    @property
+    def doubt(self) -> str:
+        """Why provd cannot tell whether it runs in a guest, without full stop. Empty: it can."""
+        if self.last is not None or self.named == 0:
+            return ""
+        if self.named is not None:
+            return f"proxmox.own_guest is {self.named}, but no such guest runs"
+        return "its container hides the network cards of the machine" if hides_cards() else ""
 
     async def update(self, member: Member, guests: Iterable[Guest]) -> None:
         """`guests` are those of the cluster. Asks for the configuration of each running one once."""
         running = {guest.vmid: guest for guest in guests if guest.status == "running"}
         if self.last is not None:
             self.last = running.get(self.last.vmid, self.last)  # it may have moved
+            return
+        if self.named is not None:
+            self.last = running.get(self.named)
+        if self.last is not None:
             return
         macs = self._macs()
         for vmid in running.keys() - self._others:

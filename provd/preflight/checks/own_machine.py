@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping
 
 from provd.absence.guest_plan import GuestPlan
 from provd.cluster.status.own_guest import MAC
-from provd.domain.checks import Check, ok, warning
+from provd.domain.checks import Check, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest
 from provd.domain.text.wording import listed
 from provd.preflight.facts import Facts
@@ -19,6 +19,18 @@ _NETWORK_SERVICE = re.compile(
 _RESUME = "Afterwards it waits until you resume the operation."
 
 
+def unknown_place(facts: Facts) -> Check | None:
+    """Asks the owner before a member is erased, or its guests are stopped."""
+    if not facts.own_doubt or facts.member is None or not facts.member.online:
+        return None
+    return unknown(
+        "provd",
+        f"provd cannot tell whether it runs on {facts.name}: {facts.own_doubt}.",
+        advice="Name its guest with `provd settings set proxmox.own_guest ID`, or 0 if it runs in none. "
+        "If it runs directly on a node, also protect that host.",
+    )
+
+
 def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Check]:
     """`own` is the guest in which provd runs."""
     if runs_provd(facts.host):
@@ -28,6 +40,8 @@ def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Ch
         yield warning("provd", f"{message} {_RESUME}")
     elif facts.own_guest:
         yield ok("provd", f"{facts.own_guest}. It migrates to another node first.")
+    elif (plan.shut_down or plan.restarted) and (question := unknown_place(facts)) is not None:
+        yield question
     gateways = own_machine.gateway_macs() if plan.shut_down else frozenset()
     if routers := [
         one.label

@@ -10,6 +10,7 @@ from deploy.lab.cluster import state as simulated
 from provd.cluster.api.logins import Logins
 from provd.cluster.status.own_guest import OwnGuest
 from provd.cluster.status.survey import read_guests
+from provd.system import own_machine
 
 OURS = "02:00:00:00:00:99"
 
@@ -38,6 +39,20 @@ async def test_finds_the_own_guest_and_follows_it(tmp_path: Path, kind: str) -> 
         with cluster.edit() as state:
             state.guests[1].node = "pve3"
         assert await update(own, cluster) == "pve3"
+
+
+async def test_a_container_with_its_own_network_needs_the_owners_word(tmp_path, monkeypatch):
+    monkeypatch.setenv("PROVD_CONTAINER", "1")
+    monkeypatch.setattr(own_machine, "SYS_NET", tmp_path / "net")
+    async with served_cluster(tmp_path) as cluster:
+        with cluster.edit() as state:
+            state.guests = [simulated.Guest(vmid=100, node="pve2")]
+        own, found = OwnGuest(lambda: {OURS}), []
+        for own.named in (None, 0, 101, 100):
+            found.append((await update(own, cluster), bool(own.doubt)))
+    assert found == [(None, True), (None, False), (None, True), ("pve2", False)]
+    (tmp_path / "net/eth0/device").mkdir(parents=True)
+    assert OwnGuest().doubt == ""
 
 
 async def test_provd_is_in_no_guest(tmp_path: Path) -> None:

@@ -1,0 +1,26 @@
+"""provd in a container that hides the guest around it."""
+
+from functools import partial
+
+from endtoend.cluster.test_replace import blockers
+from endtoend.command import provd
+from endtoend.forked import start_provd
+from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, with_gpu
+from provd.cluster.status import own_guest
+
+
+def hide_cards():
+    own_guest.hides_cards = lambda: True
+
+
+async def test_it_asks_for_its_guest_before_that_could_be_stopped(tmp_path, monkeypatch):
+    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=hide_cards))
+    async with cluster_of(tmp_path, 2) as (world, _, [host]):
+        with world.cluster.edit() as state:
+            state.guests.append(with_gpu(101, "pve2"))
+        check = partial(world.call, "POST", f"/api/hosts/{host['id']}/restart?dry_run=true", SHUT_DOWN)
+        assert blockers(await check()) == {"provd"}
+        answer = partial(provd, "settings", "set", "proxmox.own_guest", config=world.lab.configuration)
+        assert [(await answer(value)).status for value in ("pve2", "101")] == [2, 0]
+        report = await world.when(check, lambda found: not blockers(found))
+        assert any("provd runs in guest 101" in one["message"] for one in report["checks"])
