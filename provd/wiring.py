@@ -139,6 +139,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         passwords = ClusterPasswords(access)
         logins = Logins()
         connection = ClusterConnection(access, store, fleet, logins)
+        connection.own_guest.named = config.proxmox.own_guest
         protection = Protection(connection.own_guest)
         keys = TemporaryKeys(config.ssh, seal)
         keys.check_all(store)
@@ -156,7 +157,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         deadlines, membership_lock = HostDeadlines(config, server_types, fleet), MembershipLock(fleet)
         member_keys = MemberKeys(fleet, config.ssh.port)
         admin = ClusterAdmin(connection, member_keys, config.ssh, access)
-        own_token = OwnToken(access, connection, admin, fleet)
+        own_token = OwnToken(access, connection, admin, fleet, logins)
         member_machines = MemberMachines(store, connection, admin)
         gate = Gate(connection, AbsenceReader(admin), membership_lock)
         leave, join = (

@@ -32,6 +32,8 @@ class Login:
 class Logins:
     """For `async with`, which closes all connections at the end."""
 
+    stand_ins: dict[str, Secret] = field(factory=dict, init=False)
+    """By the name of a token that could not be renewed: a ticket of its user."""
     _clients: dict[str, AsyncClient] = field(factory=dict, init=False)
     """By the fingerprint of the member's certificate."""
     _kept: list[Login] = field(factory=list, init=False)
@@ -62,7 +64,9 @@ class Logins:
             self._clients[fingerprint] = open_client(fingerprint=fingerprint)
         member = Member.at(address, port, self._clients[fingerprint])
         if isinstance(secret, ApiToken):
-            await member.use_token(secret)
+            ticket = self.stand_ins.get(secret.name)
+            if ticket is None or not await member.use_stand_in(secret, ticket):
+                await member.use_token(secret)
         else:
             await member.log_in(secret)
         self._kept.append(Login((address, port, fingerprint), secret, member, trio.current_time()))

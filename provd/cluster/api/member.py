@@ -192,6 +192,15 @@ class Member:
         self.headers["Cookie"] = f"PVEAuthCookie={quote(answer.ticket, safe='')}"
         self.headers["CSRFPreventionToken"] = answer.CSRFPreventionToken
 
+    async def use_stand_in(self, token: ApiToken, ticket: Secret) -> bool:
+        """Whether it accepts this ticket in place of the token. Without a CSRF token, a ticket only reads."""
+        self.user = token.name
+        self.headers["Cookie"] = f"PVEAuthCookie={quote(ticket.reveal(), safe='')}"
+        if (await self.send("GET", "/version")).status_code == 200:
+            return True
+        del self.headers["Cookie"]
+        return False
+
     async def use_token(self, token: ApiToken) -> None:
         """Raises `LoginRefused` if the member does not accept it."""
         self.user = token.name

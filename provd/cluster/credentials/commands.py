@@ -1,6 +1,7 @@
 """Shell commands that create and remove provd's access on a member. PROVD_ROOT is a prefix, for tests."""
 
 import json
+import re
 from importlib.resources import files
 
 from provd.cluster.credentials.api_token import ApiToken
@@ -31,6 +32,8 @@ if grep -s " $1\\$" "$keys" | grep -qvF -- "$key"; then
 fi
 """
 
+_PRINT_TICKET = "print PVE::AccessControl::assemble_ticket($ARGV[0])"
+
 _PRINT_HOST_KEYS = """\
 echo "host keys: $(cut -d ' ' -f 1,2 "${PROVD_ROOT:-}"/etc/ssh/ssh_host_*_key.pub | tr '\\n' ,)"
 """
@@ -60,6 +63,16 @@ def parse_token(output: str) -> ApiToken | None:
         return ApiToken.parse(Secret(f"{token['full-tokenid']}={token['value']}"))
     except (ValueError, LookupError, TypeError, Invalid):
         return None
+
+
+def ticket_command(user: str) -> str:
+    """Prints a ticket, which is valid for two hours. Unlike a new token, it needs no quorum."""
+    return shell('perl -MPVE::AccessControl -e "$1" -- "$2"', _PRINT_TICKET, user)
+
+
+def parse_ticket(output: str) -> Secret | None:
+    found = re.search(r"(?m)^PVE:\S+::\S+$", output)
+    return Secret(found[0]) if found else None
 
 
 def remove_user_command(user: str) -> str:

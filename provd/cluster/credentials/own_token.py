@@ -6,6 +6,7 @@ import trio
 from attrs import frozen
 
 from provd.cluster.access import ClusterAccess
+from provd.cluster.api.logins import Logins
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.credentials import commands
@@ -40,6 +41,7 @@ class OwnToken:
     connection: ClusterConnection
     admin: ClusterAdmin
     fleet: Fleet
+    logins: Logins
 
     async def issue(self, session: Session) -> ApiToken:
         """Create provd's user if it is missing, and a new token, and use that from now on.
@@ -57,6 +59,7 @@ class OwnToken:
             change.note(NewActivity(event=Event.CLUSTER_TOKEN_RENEWED, message=message))
 
         await self.fleet.change(save, deletes_secrets=True)
+        self.logins.stand_ins.clear()
         return token
 
     async def serve(self) -> None:
@@ -74,7 +77,7 @@ class OwnToken:
                 with trio.move_on_after(min(left, LONGEST_SLEEP)):
                     await changed.wait()
                 continue
-            problem = await self._renew()
+            problem = await self._renew(needs_ticket=failures > 0 or end <= now())
             failures = failures + 1 if problem else 0
             if failures == QUIET_FAILURES:
                 await self._warn(end, problem)
@@ -82,19 +85,28 @@ class OwnToken:
             pause = (end - start).total_seconds() / 4
             await trio.sleep(retry_delay(failures) if failures else min(pause, LONGEST_SLEEP))
 
-    async def _renew(self) -> str:
+    async def _renew(self, *, needs_ticket: bool) -> str:
         """The errors of all members, unless one has done it."""
         problems = []
         for member in self.connection.remembered():
             try:
                 with trio.fail_after(SECONDS):
                     async with self.admin.open_node(member.name) as session:
+                        if needs_ticket:
+                            await self._fetch_ticket(session)
                         await self.issue(session)
             except (ClusterFailed, SshFailed, trio.TooSlowError) as exc:
                 problems.append(str(exc) or f"{member.name} did not respond")
             else:
                 return ""
         return "; ".join(problems) or "provd knows no node"
+
+    async def _fetch_ticket(self, session: Session) -> None:
+        """Without quorum there is no new token, but provd has to read the cluster to replace a dead node."""
+        if (token := self.access.credentials.token) is not None:
+            done = await session.run(commands.ticket_command(token.user))
+            if (ticket := commands.parse_ticket(done.stdout)) is not None:
+                self.logins.stand_ins[token.name] = ticket
 
     async def _warn(self, end: datetime, problem: str) -> None:
         message = (

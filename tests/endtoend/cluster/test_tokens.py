@@ -6,8 +6,11 @@ from functools import partial
 import pytest
 import trio
 
+from deploy.lab.cluster.pveum import ROLES
 from deploy.lab.cluster.state import Token
 from endtoend.cluster.test_connect import CONNECTION, access_in, connect, unconnected
+from endtoend.recovery.test_last_node import destroy, install
+from endtoend.updates.small_clusters import cluster_of
 from endtoend.world import open_world
 
 __all__ = ["unconnected"]
@@ -73,3 +76,26 @@ async def test_renews_the_token_of_a_file_that_expired_while_provd_was_off(tmp_p
         assert "provd@pve!container-100-" in message
         await world.restart_killed()
         assert (await failure(world), len(await renewals(world))) == ("", 1)
+
+
+async def test_one_of_two_nodes_is_replaced_although_the_token_has_expired(tmp_path):
+    async with cluster_of(tmp_path, 2, 3) as (world, [_, machine], [_, host]):
+        path = f"/api/hosts/{host['id']}"
+        await world.call("POST", f"{path}/snapshots")
+        await world.stop()
+        await destroy(world, machine)
+        world.configure(lambda document: document["credentials"].pop("cluster_password_file", None))
+        name, secret = "provd@pve!reads-1700000000-1700086400", "0123456789"
+        (world.lab.directory / "cluster-token").write_text(f"{name}={secret}")
+        with world.cluster.edit() as state:
+            state.users["provd@pve"] = {"/": ROLES["PVEAuditor"]}
+            state.tokens = {name: Token(secret=secret, expire=1700086400)}
+
+        await world.start()
+        await world.when(partial(failure, world), lambda found: not found)
+        assert (world.cluster.read().quorate, await renewals(world)) == (False, [])
+        request = {"old_system_is_off": True, "lower_expected_votes": True}
+        operation = await world.call("POST", f"{path}/replace", request, expect=202)
+        assert (await install(world, host, machine, operation))["outcome"] == "done"
+        await world.when(partial(renewals, world), bool)
+        assert await failure(world) == ""

@@ -1,0 +1,16 @@
+"""The ticket with which provd reads a cluster while it cannot renew its token."""
+
+from provd.cluster.api.member import Member
+from provd.cluster.credentials import commands
+from provd.cluster.status.survey import survey
+
+
+async def test_a_ticket_from_the_shell_reads_the_cluster_and_changes_nothing(pve, scratch):
+    node, user = pve.nodes[0], "provd-contract@pve"
+    token = commands.parse_token(await node.output(commands.add_token_command(user, None)))
+    scratch.afterwards(node.run, commands.remove_user_command(user))
+    ticket = commands.parse_ticket(await node.output(commands.ticket_command(user)))
+    member = Member(pve.api.name, pve.api.client)
+    assert await member.use_stand_in(token, ticket)
+    assert (await survey(member)).ha_services is not None
+    assert (await member.send("DELETE", f"/access/users/{user}")).status_code == 401
