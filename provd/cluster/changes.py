@@ -92,7 +92,8 @@ class ClusterAdmin:
         cluster = await read_cluster(member)
         if cluster is None:
             raise ClusterFailed(
-                "the node at proxmox.existing_node is not in a cluster: run `pvecm create NAME` there first"
+                "the node at proxmox.existing_node is not in a cluster: run `pvecm create NAME` there first. "
+                "It then has to keep its name and address"
             )
         return cluster
 

@@ -122,7 +122,8 @@ def _check_cluster(host: Host, lookup: Lookup) -> Check:
             "cluster",
             f"{host.hostname} is the only node of its cluster.",
             advice="Erasing it destroys the cluster and all its guests. If you want that, run "
-            f"`provd cluster disconnect` and `provd cluster forget {host.hostname}` first.",
+            f"`provd cluster disconnect` and `provd cluster forget {host.hostname}` first. If "
+            "provisioning.yaml names the cluster, remove it there too, and restart provd.",
         )
     if lookup.node(host.hostname) is not None:
         return impossible(

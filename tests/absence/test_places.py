@@ -176,6 +176,16 @@ def fate(absence, facts):
     return "blocks" if blocked(absence, facts) else "stays" if plan.staying else plan.moves[0].way
 
 
+async def test_the_advice_for_a_container_with_a_bind_mount_lets_it_stay(read):
+    async def container(storage, status):
+        lines = f"rootfs: {storage}:subvol-100-disk-0", "mp0: /tank/photos,mp=/srv"
+        return await read(REBUILD, guest(100, *lines, kind="lxc", status=status), fixed=[100])
+
+    assert "`provd manual guests`" in found(REBUILD, await container("local-zfs", "running"), "guests").advice
+    assert fate(REBUILD, await container("local-zfs", "stopped")) == "blocks"
+    assert fate(REBUILD, await container("tank", "stopped")) == "stays"
+
+
 @pytest.mark.parametrize(
     ("storage", "stopped_in_rebuild", "running_in_restart"),
     [
