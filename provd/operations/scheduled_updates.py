@@ -147,8 +147,16 @@ class UpdateScheduler:
         await self.find_members()
         if not (members := self.pending.members()):
             raise Conflict("no node of the cluster is registered as a host")
+        cluster = (await self.renewer.survey()).cluster
+        offline = {name.lower() for name in cluster.offline} if cluster is not None else set()
+        # A spare node that stays off must not keep the others from their updates.
+        skipped = [host.hostname for host in members if host.hostname in offline]
+        members = [host for host in members if host.hostname not in offline]
+        left_out = f"these nodes are offline, so they get no updates: {', '.join(skipped)}"
         await self.pending.ask_all(members)
         if not (chosen := [host for host in members if await self._has_work(host, request)]):
+            if skipped:
+                raise Conflict(left_out)
             return False
 
         def require_free(db: Db) -> None:
@@ -165,6 +173,9 @@ class UpdateScheduler:
                 raise Conflict("its window closed during the checks")
             message = f"updating {', '.join(host.hostname for host in chosen)}"
             stored.add_run(change.db, opening, Run(at=change.at, result=RunResult.RUNNING, message=message))
+            if skipped:
+                event = Event.CLUSTER_SCHEDULE_UNFINISHED
+                change.note(NewActivity(event=event, message=left_out, level=Level.WARNING))
 
         self.fleet.store.read(require_free)
         for host in chosen:

@@ -9,6 +9,7 @@ from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, OFFER, TOOLS, offer_
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
 from endtoend.cluster.test_renewal import RENEWAL, until
+from endtoend.recovery.faulty_programs import held
 from endtoend.updates.small_clusters import SHUT_DOWN, in_daemon, run, running, with_gpu
 from endtoend.updates.test_scheduled import last_run, open_window
 from endtoend.updates.test_update import UPDATE, calls, places
@@ -117,15 +118,18 @@ async def test_all_members_download_at_once_and_a_failure_moves_no_guest(tmp_pat
 
 
 async def test_a_wait_shows_its_reason_at_once(tmp_path):
-    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, _], [host, _other]):
+    """The service that had failed before the rollout is no reason."""
+    async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, _], _hosts):
         offer_updates(two.root, TOOLS)
         with world.cluster.edit() as state:
-            state.guests.append(Guest(vmid=100, node="pve1"))
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve1", state="error"))
-        request = {"hosts": [host["id"]]}
-        [report] = (await world.call("POST", f"{UPDATE}?dry_run=true", request))["hosts"]
-        assert any("vm:100 is in state error" in one["message"] for one in report["checks"])
-        await world.call("POST", UPDATE, request, expect=202)
+            for vmid, wanted in ((100, "started"), (101, "error")):
+                state.guests.append(Guest(vmid=vmid, node="pve1"))
+                state.ha_resources.append(HaResource(sid=f"vm:{vmid}", node="pve1", state=wanted))
+        async with held([two.root], "apt-get", "*--download-only*") as reached:
+            await world.call("POST", UPDATE, {}, expect=202)
+            await reached()
+            with world.cluster.edit() as state:
+                state.ha_resources[0].state = "error"
         assert (await until(world, "waiting"))["waiting"] == "the HA service vm:100 is in state error"
         with world.cluster.edit() as state:
             state.ha_resources[0].state = "started"
