@@ -48,6 +48,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     own_machine.unknown_place,
     workload.maintenance,
     replication.replication,
+    replication.copies,
     ceph.osds,
     ceph.packages,
     old_system.system,

@@ -227,9 +227,8 @@ def _migration(
     else:
         return evolve(nowhere, obstacle=one_line(answer) or "it is gone")
     kept = {job.target: _overwrites(job) for job in own if job.disabled}
-    found = evolve(found, refused={**found.refused, **kept})
     needs = config.needs((used or config.memory) if found.runs else 0)
-    return evolve(found, needs=needs, replicas=frozenset(job.target for job in own))
+    return evolve(found, needs=needs, refused=kept, replicas=frozenset(job.target for job in own))
 
 
 def _overwrites(job: ReplicationJob) -> str:
@@ -277,7 +276,7 @@ def _with_refusals(one: Migration, answers: Answers, rules: Affinity) -> Migrati
     refused = refused_targets(json.loads(answer), rules)
     # Only the preconditions of a virtual machine have looked at its storages.
     left_to_plan = {node for node, why in refused.items() if not why and one.guest.kind == "qemu"}
-    return evolve(one, nodes=one.nodes | left_to_plan, refused=refused)
+    return evolve(one, nodes=one.nodes | left_to_plan, refused={**refused, **one.refused})
 
 
 def _container(
