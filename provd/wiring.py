@@ -135,6 +135,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         notifier = Notifier(fleet, read_targets(config, credentials), config.dashboard_url)
         settings = Settings(config, server_types, fleet, seal, notifier, environ)
         await settings.add_default_type()
+        await settings.end_account_sessions()
         access = ClusterAccess(config, server_types, cluster, store, seal)
         passwords = ClusterPasswords(access)
         logins = Logins()

@@ -219,6 +219,7 @@ class Preflight:
             boot_mode=self._boot_mode(image),
             image_processor=self._image_processor(image),
             public_url=self._config.server.public_url,
+            ssh=self._config.ssh,
             network_confirmed=self._config.network_confirmed,
             hardware=told.hardware if told is not None else None,
             others=tuple(_other(one) for one in hosts.everyone(db) if one.id != host_id),

@@ -29,6 +29,7 @@ from provd.preflight.checks import (
     processor,
     qdevice,
     quorum,
+    reach,
     replication,
     restore,
     workload,
@@ -74,6 +75,10 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     installation.answer,
     network.nic,
     network.profile,
+    reach.vlan,
+    reach.uplink,
+    reach.bond,
+    reach.ssh,
     installation.power,
     # Can it join again?
     quorum.joining,
