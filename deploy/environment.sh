@@ -4,14 +4,44 @@
 say() { printf '%s\n' "$*" >&2; }
 fail() { say "$0: $*"; exit 1; }
 
-# apt_install PACKAGE... : install the packages. Returns 1 without root or apt.
-apt_install() {
-    [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null || return 1
-    say "installing $* with apt"
-    if ! DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null 2>&1; then
-        apt-get update -qq >/dev/null
-        DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@" >/dev/null
-    fi
+# apt_install PACKAGE... : install the packages, and leave their services stopped and disabled.
+# Returns 1 without root or apt, or if `may_install` is no.
+apt_install() (
+    [ "${may_install:-}" != no ] && [ "$(id -u)" = 0 ] && command -v apt-get >/dev/null || exit 1
+    export DEBIAN_FRONTEND=noninteractive PATH=$PATH:/usr/sbin:/sbin
+    # Debian's packages start their services through these two programs.
+    idle=$(mktemp -d) before=$(service_links)
+    for program in invoke-rc.d deb-systemd-invoke; do ln -s /bin/true "$idle/$program"; done
+    trap 'rm -r "$idle"; disable_services "$before"' EXIT
+    trap 'exit 130' INT TERM
+    attempt() {
+        local plan new newer apt=(apt-get install -y -qq --no-install-recommends --no-remove)
+        plan=$("${apt[@]}" --simulate "$@") || return
+        new=$(awk '$1 == "Inst" && $3 !~ /^\[/ { printf " %s", $2 }' <<<"$plan")
+        newer=$(awk '$1 == "Inst" && $3 ~ /^\[/ { printf " %s", $2 }' <<<"$plan")
+        [ -z "$new" ] || say "installing with apt:$new" 2>&4
+        [ -z "$newer" ] || say "upgrading, without a restart of their services:$newer" 2>&4
+        "${apt[@]}" -o "DPkg::Path=$idle:/usr/sbin:/usr/bin:/sbin:/bin" "$@"
+    }
+    exec 4>&2 >/dev/null
+    attempt "$@" 2>/dev/null || { apt-get update -qq; attempt "$@"; }
+)
+
+# The links that make a service start at boot.
+service_links() {
+    find /etc/systemd/system /etc/rc[2-5S].d -type l ! -lname /dev/null ! -name 'K[0-9]*' 2>/dev/null | sort || true
+}
+
+# disable_services LINKS : disable what has been enabled since `service_links` printed LINKS.
+disable_services() {
+    local link
+    comm -13 <(echo "$1") <(service_links) | while read -r link; do
+        case $link in
+            /etc/rc*) mv "$link" "${link%/*}/K${link##*/S}" ;;
+            *) rm "$link" ;;
+        esac
+    done
+    [ ! -d /run/systemd/system ] || systemctl daemon-reload
 }
 
 # is_installed NAME : NAME is a program, a shared library, or an absolute path.

@@ -11,6 +11,7 @@ import pytest
 from hypothesis import settings
 
 import known_warnings
+import tiers
 from provd.images import mirror
 from provd.store import database
 from provd.store.database import Db, Store, open_store
@@ -75,8 +76,17 @@ WORKERS = {
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("filterwarnings", known_warnings.FILTER)
+    config.addinivalue_line("markers", "full: left out by `deploy/test --quick`")
+    # Servers such as nginx are not in the PATH of an ordinary user.
+    os.environ["PATH"] += ":/usr/sbin:/sbin"
 
 
+def pytest_itemcollected(item: pytest.Item) -> None:
+    if tiers.is_full(item):
+        item.add_marker("full")
+
+
+@pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Let each worker begin with long tests, so that only short ones are left for the end.
 

@@ -30,6 +30,7 @@ from provd.store.images import Image, NewImage
 from provd.system.keys import Seal
 from provd.web.http import image_server
 from provd.web.http.server import listen
+from tiers import needs
 from timeouts import TIMEOUT
 
 EXAMPLES = Path(__file__).parents[2] / "deploy" / "examples"
@@ -292,6 +293,7 @@ class Requests:
         return self.installer_access.find(token, name)
 
 
+@needs("nginx")
 async def test_a_cache_serves_the_iso_to_the_second_machine(house: World, tmp_path: Path) -> None:
     """Only the part with the secret of the rebuild comes from provd, and needs a valid token."""
     image, requests = house.image("pve-9"), Requests(house.installer_access)

@@ -232,6 +232,7 @@ async def test_on_a_full_disk_only_the_large_write_fails(tmp_path: Path) -> None
 # --- a database that cannot be used ---
 
 
+@pytest.mark.full
 async def test_a_full_disk_rolls_back_the_write(tmp_path: Path) -> None:
     """It raises `StoreUnavailable`. The write succeeds later, when there is free space."""
     with small_disk(tmp_path / "disk") as disk, open_store(disk.path / "provd.db") as store:

@@ -112,8 +112,8 @@ def test_prefers_the_systemd_credential(content: bytes, tmp_path: Path) -> None:
     """Raw or hexadecimal. No key file is created then."""
     credentials = tmp_path / "credentials"
     credentials.mkdir()
-    (credentials / "sealing-key").touch(mode=0o440)
     (credentials / "sealing-key").write_bytes(content)
+    (credentials / "sealing-key").chmod(0o440)
     assert load_master_key(tmp_path, credentials) == MASTER
     assert not (tmp_path / "sealing.key").exists()
 

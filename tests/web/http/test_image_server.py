@@ -492,6 +492,7 @@ async def test_a_stop_ends_all_connections(site: Site, monkeypatch: pytest.Monke
         await stream.aclose()
 
 
+@pytest.mark.full
 async def test_a_stop_does_not_wait_for_a_hanging_disk(site: Site, tmp_path: Path) -> None:
     """The blocked thread is abandoned, and releases its resources later."""
     with ExitStack() as stack:

@@ -11,6 +11,7 @@ from netboot.ipxe.test_loaders import program
 from provd.images.signed_loaders import GRUB, SHIM
 from provd.netboot.shim_authorities import CA_2011, CA_2023
 from provd.web.service.readiness import secure_boot
+from tiers import needs
 
 TABLE_ENTRY = 0x98 + 144
 """Where offset and size of the certificate table are, in shim and in `program`."""
@@ -43,6 +44,7 @@ async def test_only_the_certificate_table_counts(parts, tmp_path, names, expecte
     assert expected in message_for(shim + encode(names), parts, tmp_path)
 
 
+@needs("apt-get", "openssl")
 async def test_agrees_with_openssl_on_each_signature_of_debians_shim(parts, tmp_path):
     shim = bytearray((files_of("shim-signed") / "usr/lib/shim/shimx64.efi.signed").read_bytes())
     start, size = struct.unpack_from("<II", shim, TABLE_ENTRY)
