@@ -236,7 +236,8 @@ class Places:
 
     def _of_disks(self, devices: Collection[str], *, claims_shared: bool = False) -> Place:
         """A disk of a SAN looks like a local one, so there the claim holds unless the disk is erased."""
-        if claims_shared and self._erased.isdisjoint(devices):
+        is_unread = self.absence.erases and self.facts.machine is not None and not self.facts.contents
+        if claims_shared and not is_unread and self._erased.isdisjoint(devices):
             return Place()
         return Place(on_node=True, is_kept=bool(devices) and self._erased.isdisjoint(devices))
 

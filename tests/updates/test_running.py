@@ -162,3 +162,14 @@ async def test_a_qdevice_that_stops_with_the_guests_is_missed_before_corosync_kn
                 server.close()
         refusal, _ = await result_of(node, restart)
     assert "does not answer while these guests are off: 100" in refusal if goes_away else not refusal
+
+
+async def test_a_mount_without_a_source_is_recorded(node):
+    node.put("proc/mounts", " /srv fuse rw 0 0\n")
+    assert "mount /srv" in (await read(node)).working
+
+
+@pytest.mark.parametrize(("said", "is_unread"), [("", True), ("LINK ID 0 udp", False)])
+async def test_links_that_corosync_does_not_list_are_unread(node, said, is_unread):
+    node.program("corosync-cfgtool", f"echo {said}; exit 1")
+    assert ("its corosync links" in (await read(node)).unread) is is_unread

@@ -42,9 +42,9 @@ class ClusterOfOne:
             raise NeedsAnswer(
                 f"the node {root.node_name} is not in a cluster. provd can make it a cluster of one with "
                 f"`pvecm create`. Its guests keep running. Afterwards it has to keep its name and the "
-                f"address {link}, and it cannot join another cluster. To agree, give the cluster a name "
-                "(--create-cluster NAME, or create_cluster in the API)",
+                f"address {link}, and it cannot join another cluster.",
                 "create_cluster",
+                ["To agree, give the cluster a name (--create-cluster NAME, or create_cluster in the API)"],
             )
         return cls(name=name, link=link)
 

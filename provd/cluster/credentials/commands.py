@@ -88,4 +88,5 @@ def remove_token_command(name: str) -> str:
 def list_access_command(user: str) -> str:
     """Prints all users as JSON, root's authorized keys, and `token ID` for each token of `user`."""
     users = f'pveum user list --output-format json && cat "${{PROVD_ROOT:-}}{KEYS}" && echo || exit'
-    return shell(f"{TOKENS}{users}\ntoken_ids \"$1\" | sed 's/^/token /'", user)
+    tokens = 'ids="$(token_ids "$1")" || echo "unread tokens"; for id in $ids; do echo "token $id"; done'
+    return shell(f"{TOKENS}{users}\n{tokens}", user)

@@ -5,6 +5,7 @@ from functools import partial
 import trio
 from attrs import evolve
 
+from provd.cluster.replace.remains import output_of
 from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, DeadlinePassed, ProfileFailed
@@ -43,7 +44,7 @@ async def _log_in(context: Context) -> None:
 
 async def _ask_member(context: Context, command: str) -> str:
     with trio.move_on_after(ANSWER_SECONDS):
-        return (await context.run(command)).stdout
+        return await output_of(context.run, command)
     raise DeadlinePassed(
         f"provd cannot log in to {context.node} over SSH.",
         advice=["Check that it is running: `provd cluster check`."],
