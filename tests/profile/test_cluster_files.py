@@ -7,7 +7,7 @@ import pytest
 from fake_root import FakeRoot
 from provd.cluster.ssh.shell import shell
 from provd.domain.errors import ProfileFailed
-from provd.operations.steps.last_node import SOURCE, WRITE
+from provd.operations.steps.last_node import REFUSED, SOURCE, WRITE
 from provd.preflight.replacement.last_node import saved_fates
 from provd.preflight.replacement.places import DeadNode
 from provd.profile.cluster_files.prepare import HA, KEYS, REPLICATION, STORAGE, ClusterFiles
@@ -52,7 +52,6 @@ SAVED = {
     STORAGE: "rbd: own\n\tpool a\n\nrbd: other\n\tmonhost 192.0.2.9\n\nnfs: nas\n\tserver 192.0.2.8",
     KEYS: "ssh-rsa AAAA root@Pve1\nssh-rsa BBBB renamed\nssh-ed25519 CCCC me@laptop\nssh-rsa D root@nas\n",
 }
-REFUSED = "var/lib/pve-cluster/provd-refused"
 VOLATILE = (".vmlist", "priv/authkey.key", "priv/lock/a", "ha/manager_status", "nodes/pve2/lrm_status")
 
 

@@ -10,12 +10,13 @@ import secrets
 import shutil
 import subprocess
 import time
+from base64 import b32encode
 from pathlib import Path
 
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.guest_files import path_of
 from deploy.lab.cluster.locked_file import exclusive, replace_file
-from deploy.lab.cluster.machine import Machine
+from deploy.lab.cluster.machine import CLUSTER_ID, Machine
 from deploy.lab.cluster.membership import Refused, config_version_of, delete_node
 from deploy.lab.cluster.network import reaches_members, resolve
 from deploy.lab.cluster.state import ClusterNode, ClusterState
@@ -229,8 +230,14 @@ def create_cluster(machine: Machine, name: str, links: dict[str, str], nodeid: i
     shutil.copyfile(cluster.directory / "authkey", machine.path("/etc/corosync/authkey"))
     if not own.joined:  # A single node that a test starts with uses that directory already.
         shutil.copytree(machine.pve, cluster.pve, symlinks=True, dirs_exist_ok=True)
+        if (cluster.pve / CLUSTER_ID).is_dir():
+            (cluster.pve / CLUSTER_ID).rmdir()
         (cluster.pve / "local").unlink()
         machine.mount_cluster(cluster.pve)
+    if cluster.read().release_of(own.hostname).has_cluster_id:
+        replace_file(cluster.pve / CLUSTER_ID, b32encode(secrets.token_bytes(15)).lower()[:20] + b"\n")
+        (machine.pve / CLUSTER_ID).unlink(missing_ok=True)
+        (machine.pve / CLUSTER_ID).symlink_to(cluster.pve / CLUSTER_ID)
     with machine.edit() as changed:
         changed.corosync = True
     with cluster.edit() as state:

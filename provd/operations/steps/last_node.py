@@ -1,5 +1,6 @@
 """When no node is left, the new system does not join: it becomes a cluster with the saved /etc/pve."""
 
+import re
 from collections.abc import Sequence
 from functools import partial
 from importlib.resources import files
@@ -21,11 +22,13 @@ from provd.domain.cluster.revival import Revival
 from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed
 from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import ANSWERED
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step
-from provd.preflight.replacement.last_node import held_back, open_cluster_files, still_running
+from provd.preflight.replacement.last_node import NEW_ID, held_back, open_cluster_files, still_running
 from provd.profile import cluster_files
-from provd.profile.cluster_files.prepare import ClusterFiles
+from provd.profile.cluster_files.prepare import CLUSTER_ID, ClusterFiles
 from provd.profile.cluster_files.save import PVE
 from provd.profile.restore import transfer
 from provd.profile.restore.archive import Entry
@@ -37,6 +40,7 @@ from provd.store.host_changes import Change
 from provd.system.ssh import Session
 
 SOURCE = "run/provd-cluster-files"
+REFUSED = "var/lib/pve-cluster/provd-refused"
 HELD_BACK = "held_back"
 """A leftover that only the owner can resolve."""
 
@@ -102,7 +106,9 @@ class LastNode:
             await context.owe(HELD_BACK, held)
         await require_others_off(context, self.revival)
         await _require_old_system_off(context)
-        await self._write(context, saved, revoked, links or (ssh.address,))
+        if refused := await self._write(context, saved, revoked, links or (ssh.address,)):
+            held = f"/etc/pve did not take {listed(refused, 20)}. Copies are in /{REFUSED}. {held}".rstrip()
+            await context.owe(HELD_BACK, held)
         member = RememberedMember(
             name=context.node,
             address=str(ssh.address),
@@ -114,6 +120,8 @@ class LastNode:
         await ssh.run(context, partial(_remove_former_provds, context))
         message = f"{context.node} is the only node of {self.revival.cluster}, with its saved configuration"
         await context.report(Event.CLUSTER_CREATED, message)
+        if CLUSTER_ID in saved.files:
+            await context.report(Event.CLUSTER_CREATED, NEW_ID)
         if held:
             await context.report(Event.CLUSTER_CREATED, held, Level.WARNING)
 
@@ -133,7 +141,8 @@ class LastNode:
 
     async def _write(
         self, context: Context, saved: ClusterFiles, revoked: Sequence[str], links: Sequence[IPAddress]
-    ) -> None:
+    ) -> list[str]:
+        """Returns the files that /etc/pve did not take."""
         key, entry = context.services.access.credentials.key, context.membership
         if key is None:
             raise JoinFailed("provd has no SSH key for the cluster.")
@@ -150,6 +159,7 @@ class LastNode:
         done = await context.run(shell(WRITE, context.node, key.public_line, self.revival.cluster, *options))
         if done.exit_status != 0:
             raise JoinFailed(f"{context.node} could not restore the cluster: {done.last_lines}")
+        return sorted(map(one_line, re.findall(r"(?m)^refused (.+)", done.stdout)))
 
     async def _verify(self, context: Context, ssh: HostSsh, member: RememberedMember) -> None:
         """The saved configuration can be older than provd's token."""

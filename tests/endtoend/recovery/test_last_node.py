@@ -49,7 +49,7 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
     await world.member_down("pve1")
     with world.cluster.edit() as state:
         del state.nodes["pve1"]
-        state.name = None
+        state.name, state.profile = None, "pve93"
     (world.cluster.pve / "corosync.conf").unlink()
     add_container(world, 101, "pve2")
     login = {"address": old.ip, "fingerprint": world.cluster.fingerprint("pve2"), "password": world.password}
@@ -60,6 +60,7 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
     world.cluster.authorize(FORMER_KEY)
     await world.call("POST", f"{path}/snapshots")
     old_keys = set(world.cluster.authorized_keys())
+    old_id = (world.cluster.pve / "cluster-id").read_text()
     old_corosync_key = (world.cluster.directory / "authkey").read_bytes()
     assert not (await world.call("POST", f"{path}/replace?dry_run=true", WORD))["last_node"]
 
@@ -96,6 +97,9 @@ async def test_the_container_of_a_single_node_runs_again_on_a_blank_machine(unco
     assert (state.name, world.member_states(), running(world)) == ("home", {"pve2": True}, {101})
     assert (world.cluster.pve / "priv/storage/nas.pw").read_text() == "the password of the share"
     assert (world.cluster.directory / "authkey").read_bytes() != old_corosync_key
+    assert (world.cluster.pve / "cluster-id").read_text() != old_id
+    assert "gets a new ID" in str(plan["checks"])
+    assert "gets a new ID" in str(await world.messages(over))
     gone = old_keys - set(world.cluster.authorized_keys())
     assert {FORMER_KEY, *(one for one in old_keys if one.endswith("root@pve2"))} <= gone
     assert (await world.call("POST", "/api/cluster"))["quorate"]
