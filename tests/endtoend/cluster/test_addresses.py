@@ -47,7 +47,7 @@ async def test_a_tagged_address_blocks_each_installation(tmp_path):
         write_network(machine, machine.ip, "enp2s0.40")
         await set_option(world, machine.ip)
         await world.call("POST", f"{PATH}/snapshots")
-        refused = await world.call("POST", f"{PATH}/rebuild", {"force": True}, expect=409)
+        refused = await world.call("POST", f"{PATH}/rebuild", {"force": "pve3"}, expect=409)
         assert [one["name"] for one in refused["checks"]] == ["vlan"]
         write_network(machine, machine.ip)
         assert "vlan" not in await checks(world, "rebuild")
