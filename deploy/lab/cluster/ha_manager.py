@@ -78,11 +78,13 @@ def _set_state(machine: Machine, sid: str, wanted: str) -> int:
             if resource.sid == sid:
                 if resource.state == "error" and wanted != "disabled":
                     return _die(f"service '{sid}' in error state, must be disabled and fixed first")
-                starts = resource.state in ("disabled", "stopped") and wanted == "started"
                 resource.state = wanted
-                for guest in (one for one in state.guests if starts and sid.endswith(f":{one.vmid}")):
-                    fails = any(node_offer.start_problems(state, guest, guest.node))
-                    resource.state, guest.status = ("error", "stopped") if fails else (wanted, "running")
+                for guest in (one for one in state.guests if sid.endswith(f":{one.vmid}")):
+                    if wanted in ("stopped", "disabled"):
+                        guest.status = "stopped"
+                    elif wanted == "started" and guest.status == "stopped":
+                        fails = any(node_offer.start_problems(state, guest, guest.node))
+                        resource.state, guest.status = ("error", "stopped") if fails else (wanted, "running")
                 return 0
     return _die(f"update resource failed: no such resource '{sid}'")
 

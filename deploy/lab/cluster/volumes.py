@@ -21,7 +21,9 @@ def definition(storage: Storage) -> dict[str, Any]:
         row["vgname"] = "pve" if storage.storage == "local-lvm" else storage.storage
     elif storage.type == "zfspool":
         row["pool"] = "rpool/data" if storage.storage == "local-zfs" else storage.storage
-    row |= {"path": node_offer.path_of(storage.storage), **storage.options}
+    elif contents.has_files(storage):
+        row["path"] = node_offer.path_of(storage.storage)
+    row |= storage.options
     row |= {"nodes": ",".join(storage.nodes)} if storage.nodes else {}
     return {**row, **({"shared": 1} if storage.shared else {})}
 
@@ -72,7 +74,9 @@ def erase(machine: Machine, names: set[str]) -> None:
         if node in state.nodes and state.nodes[node].root not in (None, str(machine.root.resolve())):
             return  # Another machine has taken its place.
         rows = map(definition, state.storages)
-        places = {row["storage"]: row.get("pool") or row.get("vgname") or row["path"][1:] for row in rows}
+        places = {
+            row["storage"]: row.get("pool") or row.get("vgname") or row.get("path", "")[1:] for row in rows
+        }
         contents.erase(state, node, [one for one, place in places.items() if place.split("/")[0] in names])
 
 

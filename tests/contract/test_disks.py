@@ -1,0 +1,42 @@
+"""What a node says about its disks and storages. An empty reply differs from a failed one."""
+
+import pytest
+
+from provd.cluster.replace.backups import read_backups
+from provd.cluster.replace.remains import is_running, read_guests, read_storages, read_volumes
+from provd.cluster.status.machine import RUNNING_SYSTEM, describe_command, parse_description
+from provd.domain.errors import ClusterFailed
+
+
+async def test_a_node_names_the_disk_of_its_system(pve):
+    machine = parse_description(await pve.nodes[0].output(describe_command()))
+    system = [one for one in machine.identity.disks if RUNNING_SYSTEM in machine.contents[one.device]]
+    assert system
+    assert all(one.size > 1 << 30 for one in system)
+    assert machine.identity.links
+
+
+async def test_storages_say_where_their_data_is(pve):
+    found = await read_storages(pve.nodes[0].run)
+    local, pool, shared = found[pve.local], found[pve.pool], found[pve.shared]
+    assert [one.is_shared for one in (local, pool, shared)] == [False, False, True]
+    assert (local.is_directory, local.path.startswith("/")) == (True, True)
+    assert (pool.type, bool(pool.pool), pool.path) == ("zfspool", True, "")
+
+
+async def test_an_unused_id_has_nothing_and_no_status(pve):
+    node, vmid = pve.nodes[0], pve.first_id
+    assert await read_guests(node.run, "", [vmid]) == []
+    assert await read_backups(node.run, pve.shared, [vmid]) == []
+    assert not any(f"-{vmid}-" in one for one in await read_volumes(node.run, pve.pool))
+    for kind in ("qemu", "lxc"):
+        with pytest.raises(ClusterFailed, match="does not exist"):
+            await is_running(node.run, kind, vmid)
+
+
+async def test_a_storage_that_cannot_be_read_is_not_empty(pve):
+    node = pve.nodes[0]
+    with pytest.raises(ClusterFailed, match="does not exist"):
+        await read_volumes(node.run, "no-such-storage")
+    with pytest.raises(ClusterFailed, match="does not exist"):
+        await read_backups(node.run, "no-such-storage", [pve.first_id])

@@ -1,0 +1,68 @@
+"""What HA does with its services, and when it would reset a node."""
+
+from contract.scratch import SIZE, until
+from provd.cluster.leave.commands import ignore_command, maintenance_command, manage_command
+from provd.cluster.replace.remains import is_running
+from provd.cluster.status.fencing import Fencing, read_fencing
+from provd.cluster.status.survey import survey
+from provd.operations.steps.update.fencing import ARM, DISARM
+
+
+async def until_service(pve, sid, is_place, state):
+    async def is_there():
+        services = (await survey(pve.api)).ha_services
+        return any((one.sid, one.state) == (sid, state) and is_place(one.node) for one in services)
+
+    await until(is_there)
+
+
+async def until_fencing(pve, wanted):
+    async def is_there():
+        return await read_fencing(pve.api, "") is wanted
+
+    await until(is_there)
+
+
+async def test_maintenance_moves_a_running_service_away_and_back_but_no_stopped_one(pve, scratch):
+    node, runs, rests = pve.nodes[0], f"vm:{scratch.vmid}", f"vm:{scratch.vmid + 1}"
+    await scratch.machine(f"--scsi0 {pve.shared}:{SIZE}")
+    await scratch.machine(vmid=scratch.vmid + 1)
+    await node.output(f"ha-manager add {runs} && ha-manager add {rests} --state stopped")
+    await until_service(pve, runs, lambda name: name == node.name, "started")
+    await until_service(pve, rests, lambda name: name == node.name, "stopped")
+
+    scratch.afterwards(node.output, maintenance_command(node.name, on=False))
+    await node.output(maintenance_command(node.name, on=True))
+    await until_service(pve, runs, lambda name: name != node.name, "started")
+    assert (await survey(pve.api)).ha_maintenance == {node.name}
+    assert (await scratch.stored(scratch.vmid + 1)).node == node.name
+
+    await node.output(maintenance_command(node.name, on=False))
+    await until_service(pve, runs, lambda name: name == node.name, "started")
+    await node.output(ignore_command(runs))
+    assert await is_running(node.run, "qemu", scratch.vmid)
+
+    await node.output(f"qm stop {scratch.vmid}")
+    await node.output(manage_command(runs, started=True))
+    await until(lambda: is_running(node.run, "qemu", scratch.vmid))
+    await node.output(f"ha-manager set {runs} --state disabled")
+    await until_service(pve, runs, lambda name: name == node.name, "disabled")
+    assert not await is_running(node.run, "qemu", scratch.vmid)
+
+
+async def test_a_service_arms_the_watchdogs_and_only_newer_releases_disarm_them(pve, scratch, each_release):
+    node, sid = pve.nodes[0], f"vm:{scratch.vmid}"
+    await scratch.machine()
+    await node.refusal(manage_command(sid, started=False))
+    await node.output(f"ha-manager add {sid} --state stopped")
+    await until_service(pve, sid, lambda name: name == node.name, "stopped")
+    assert "used in HA resources" in await node.refusal(f"qm destroy {scratch.vmid}")
+    if pve.release < (9, 2):
+        await node.refusal(DISARM)
+        assert await read_fencing(pve.api, "") is Fencing.ALWAYS_ARMED
+        return
+    assert await read_fencing(pve.api, "") is Fencing.ARMED
+    scratch.afterwards(until_fencing, pve, Fencing.ARMED)
+    scratch.afterwards(node.output, ARM)
+    await node.output(DISARM)
+    await until_fencing(pve, Fencing.DISARMED)

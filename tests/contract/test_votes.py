@@ -1,0 +1,62 @@
+"""Votes and quorum while nodes are away."""
+
+import pytest
+
+from contract.scratch import until
+from provd.absence.replies import parse_votes, votes_command
+from provd.cluster.leave.commands import expected_command, stop_corosync_command
+from provd.cluster.status.fencing import Fencing, read_fencing
+from provd.cluster.status.survey import survey
+from provd.domain.errors import ClusterFailed
+from provd.operations.steps.update.fencing import ARM, DISARM
+
+HA_IDLE_SECONDS = 20 * 60
+"""HA keeps its watchdogs for a quarter of an hour after its last service."""
+
+
+async def votes(node):
+    return parse_votes(await node.run(votes_command()))
+
+
+async def until_spare(pve, spare):
+    async def is_there():
+        is_quorate = (await pve.api.status()).quorate
+        return ((await votes(pve.nodes[0])).spare, is_quorate) == (spare, spare >= 0)
+
+    await until(is_there)
+
+
+async def test_three_nodes_can_spare_one_vote(pve, each_release):
+    found, cluster = await votes(pve.nodes[1]), (await survey(pve.api)).cluster
+    assert (found.spare, found.qdevice) == (1, False)
+    assert (cluster.quorate, cluster.spare_votes(), cluster.offline) == (True, 1, ())
+
+
+async def test_a_last_node_changes_nothing_until_its_votes_are_lowered(pve, scratch):
+    one, two, three = pve.nodes
+
+    async def resets_no_node():
+        return await read_fencing(pve.api, "") in (Fencing.UNUSED, Fencing.DISARMED)
+
+    async def is_whole():
+        return all(["quorum OK" in (await node.run("ha-manager status")).stdout for node in pve.nodes])
+
+    if await read_fencing(pve.api, "") is Fencing.ARMED:
+        scratch.afterwards(one.output, ARM)
+        await one.output(DISARM)
+    await until(resets_no_node, HA_IDLE_SECONDS)
+    await one.refusal(expected_command(1))
+
+    scratch.afterwards(until_spare, pve, 1)
+    scratch.afterwards(until, is_whole)
+    for node, spare in ((three, 0), (two, -1)):
+        scratch.afterwards(node.output, "systemctl start corosync")
+        await node.output(stop_corosync_command())
+        await until_spare(pve, spare)
+    with pytest.raises(ClusterFailed):
+        await votes(three)
+    assert "no quorum" in await one.refusal(f"qm create {scratch.vmid}")
+
+    await one.output(expected_command(1))
+    await until_spare(pve, 0)
+    await scratch.machine()
