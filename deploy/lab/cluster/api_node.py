@@ -6,6 +6,7 @@ from typing import Any
 
 from deploy.lab.cluster import volumes
 from deploy.lab.cluster.request import Request
+from deploy.lab.cluster.tickets import ROOT
 from deploy.lab.cluster.versions import installed
 
 
@@ -78,7 +79,7 @@ def time(request: Request) -> Any:
 
 def content(request: Request) -> Any:
     """An auditor gets an empty list. The storage `local` also has the files that a test has put there."""
-    if not request.caller.may("VM.Backup"):
+    if request.caller.user != ROOT and not request.caller.may("VM.Backup"):
         return []
     node, name = request.arguments["node"], request.arguments["storage"]
     files = _files(request, "var/lib/vz/dump/vzdump-*.zst") if name == "local" else []

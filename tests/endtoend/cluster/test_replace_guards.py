@@ -107,6 +107,7 @@ async def test_it_waits_while_the_cluster_has_no_quorum(tmp_path, release):
 
 async def test_a_guest_that_has_a_disk_again_is_not_restored(tmp_path, release):
     async with held_replacement(tmp_path, restore_guests=[102]) as (world, machine, host, operation):
+        machine.replace_disk("nvme0n1", serial="NEWDISK1")
         with world.cluster.edit() as state:
             state.guests[0].lost = [DISKS["scsi0"]]
         release()

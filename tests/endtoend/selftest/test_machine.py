@@ -107,7 +107,7 @@ async def test_a_machine_that_somebody_has_destroyed_is_not_called_kept(bench, m
     def destroy_by_hand(machine):
         machine.faults.never_powers_on = True
         with bench.world.cluster.edit() as state:
-            state.guests.clear()
+            state.guests, state.volumes = [], {}
 
     monkeypatch.setattr("provd.selftest.machines.WATCH_SECONDS", 1)
     await bench.start()
