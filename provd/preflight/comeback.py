@@ -69,7 +69,7 @@ class ComebackReader:
                     return await self._read_member(found, member.name, samples)
         except BadImage as exc:
             return evolve(found, image_problem=f"The image is damaged: {exc}.")
-        except (SshFailed, trio.TooSlowError) as exc:
+        except (SshFailed, ProfileFailed, trio.TooSlowError) as exc:
             return evolve(found, unread=str(exc) or f"no response within {MEMBER_SECONDS:.0f} s")
 
     def image_problem(self, image: Image | None) -> str:

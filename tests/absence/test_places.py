@@ -256,6 +256,11 @@ async def test_a_shared_volume_group_may_be_on_a_target_of_the_node(read):
     assert blocked(RESTART, facts) == {"storage": {100}}
 
 
+async def test_a_shared_volume_group_may_be_on_a_disk_that_could_not_be_read(read):
+    facts = await read(REBUILD, guest(100, disk("san"), status="stopped"))
+    assert fate(REBUILD, evolve(facts, contents={})) == "blocks"
+
+
 async def test_a_removed_node_is_not_in_maintenance(read):
     assert (await read(RESTART, ha_maintenance=frozenset({"pve2", "gone"}))).others_off == {"pve2"}
 

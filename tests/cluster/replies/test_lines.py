@@ -8,6 +8,7 @@ import pytest
 
 from fake_root import FakeRoot
 from provd.absence.replies import Mount, parse_view, parse_votes
+from provd.cluster.credentials.others import find_others
 from provd.cluster.join.addresses import read_addresses
 from provd.cluster.replace import backups, remains
 from provd.cluster.ssh.certificate import parse_fingerprint
@@ -163,3 +164,11 @@ async def test_a_guest_with_empty_settings_is_listed(tmp_path, text, settings):
     node = FakeRoot(tmp_path)
     node.put("etc/pve/nodes/a/lxc/100.conf", text)
     assert [one.config.settings for one in await remains.read_guests(node.run, "a")] == [settings]
+
+
+async def test_tokens_that_cannot_be_listed_are_not_absent(tmp_path):
+    node, user = FakeRoot(tmp_path), "provd@pve"
+    node.put("etc/pve/priv/authorized_keys", "")
+    node.program("pveum", f"""[ "$2" = list ] && echo '[{{"userid":"{user}"}}]'""")
+    with pytest.raises(ClusterFailed, match="tokens"):
+        await find_others(Mock(run=node.run), Mock(token=Mock(user=user)))
