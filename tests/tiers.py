@@ -10,7 +10,7 @@ ONE_REBUILD = "tests/endtoend/rebuild/test_rebuild.py::test_a_machine_becomes_a_
 
 
 def needs(*programs):
-    """Skips a test without these programs. Each test can rely on git, curl and OpenSSH's client."""
+    """Skips a test without these programs. Each test can rely on git, curl, openssl and OpenSSH's client."""
     missing = [one for one in programs if shutil.which(one) is None]
     return pytest.mark.skipif(bool(missing), reason=f"missing: {', '.join(missing)}")
 

@@ -18,6 +18,7 @@ from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
 from provd.installer.first_boot import TEMPLATE, build_first_boot_script, fill, key_options
 from provd.installer.reports import parse_phone_home
+from tiers import needs
 from timeouts import TIMEOUT
 
 KEY = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIIYPXYoVsJrVMtWFkxX0HzOaUO2f0yzmYSmBEbpDrmaN provd-operation-7"
@@ -232,6 +233,7 @@ async def test_adds_the_key_cleans_up_and_reports(node: Node, home: Home, shell:
     assert (node.root / STORED).stat().st_mode & 0o777 == 0o700
 
 
+@needs("wget")
 @pytest.mark.parametrize("missing", ["curl", "wget"])
 @pytest.mark.parametrize("status", [200, 404, 503])
 async def test_works_with_curl_or_wget(node: Node, home: Home, missing: str, status: int) -> None:
@@ -530,7 +532,7 @@ def test_placeholders_and_values_must_match(template: str, values: dict[str, str
         fill(template, values)
 
 
-@pytest.mark.skipif(not find_sshd(), reason="sshd is not installed")
+@needs("sshd")
 @pytest.mark.parametrize(("port", "ports"), [(22, ["22"]), (2222, ["22", "2222"])])
 async def test_sshd_listens_on_the_port_that_provd_uses(node, home, port, ports):
     main = node.write("etc/ssh/sshd_config", f"Include {node.root}/etc/ssh/sshd_config.d/*.conf\n#Port 22\n")
