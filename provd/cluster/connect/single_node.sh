@@ -37,8 +37,10 @@ undo() {
 
 # The output is collected, so that a lost connection cannot end a command halfway.
 trap '' HUP
-# /etc/pve stays read-only for some seconds. `pvecm updatecerts` waits for it.
-said="$(pvecm create "$1" --link0 "$2" 2>&1 && pvecm updatecerts 2>&1)" && exit
+# `pvecm create` also exits with 0 if its task fails, and can return before corosync has started.
+# /etc/pve stays read-only for some more seconds. `pvecm updatecerts` waits for it.
+said="$(pvecm create "$1" --link0 "$2" 2>&1 && [ -e "$conf" ] && systemctl start corosync 2>&1 &&
+    pvecm updatecerts 2>&1)" && exit
 undo >/dev/null 2>&1
 if systemctl start pve-cluster >/dev/null 2>&1 && is_single; then status=4; else status=1; fi
 echo "$said" >&2
