@@ -135,7 +135,8 @@ def create(machine: Machine, cluster: Cluster, call: Call) -> int:
     if state.faults.corosync_fails:
         stop_corosync(machine)
         sys.stderr.write(COROSYNC_FAILED)
-        return _die("command 'systemctl restart corosync pve-cluster' failed: exit code 1", DIED)
+        # The status of its task does not become its exit status.
+        sys.stderr.write("command 'systemctl restart corosync pve-cluster' failed: exit code 1\n")
     return 0
 
 

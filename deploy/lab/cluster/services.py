@@ -99,7 +99,8 @@ def start_corosync(machine: Machine) -> bool:
     if machine.read().corosync or not conf.exists():
         return True
     cluster = cluster_of(machine).read()
-    if not key.exists() or (cluster.faults.corosync_fails and entry_of(machine, cluster) is None):
+    is_new = entry_of(machine, cluster) is None or cluster.config_version == len(cluster.nodes) == 1
+    if not key.exists() or (cluster.faults.corosync_fails and is_new):
         return _fail_corosync(machine)
     if not all(resolve(machine, name) for name in re.findall(r"ring\d_addr: (\S+)", conf.read_text())):
         return _fail_corosync(machine)

@@ -41,8 +41,8 @@ async def test_a_failure_names_its_cause_and_can_be_retried(cluster, host):
         state.faults.corosync_fails = True
     failed = await host.run(CREATE)
     assert failed.exit_status != 0
-    assert failed.last_lines.startswith("Job for corosync.service failed")
-    assert failed.last_lines.endswith("failed: exit code 1")
+    assert "Job for corosync.service failed" in failed.last_lines
+    assert "failed: exit code 1" in failed.last_lines
 
     with cluster.edit() as state:
         state.faults.corosync_fails = False
