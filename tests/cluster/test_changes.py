@@ -19,6 +19,7 @@ from provd.store import hosts
 from provd.store.cluster import members
 from provd.store.database import Db, now
 from provd.system.keys import KeyPair
+from tiers import needs
 from timeouts import TIMEOUT
 
 
@@ -243,6 +244,7 @@ async def test_a_key_that_all_members_reject(lab: Lab) -> None:
         await lab.admin_with(KeyPair.generate("a stranger")).expect_votes(3, avoid="pve3")
 
 
+@needs("sshd")
 async def test_a_lost_connection_raises_cluster_failed(lab: Lab) -> None:
     """So that callers try again."""
     member = lab.connection.remembered()[0].name

@@ -20,6 +20,7 @@ from deploy.lab.machine.machine import Phase
 from deploy.lab.machines import MACHINES
 from known_warnings import STRICT
 from lab.scripted_daemon import scripted_daemon
+from tiers import needs
 from timeouts import TIMEOUT
 
 FIRST, SECOND, THIRD, MEMBER = (spec.mac for spec in MACHINES)
@@ -164,6 +165,7 @@ async def test_a_machine_that_is_on_is_not_powered_on(tmp_path: Path) -> None:
     assert machine.boots == 1
 
 
+@needs("sshd")
 async def test_a_running_lab(tmp_path: Path) -> None:
     """It waits for the daemon, registers three machines, boots them on request, and ends cleanly."""
     made = prepare(tmp_path / "lab", port=free_port())

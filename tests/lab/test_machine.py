@@ -23,6 +23,7 @@ from deploy.lab.machine.requests import request
 from deploy.lab.machine.root_directory import make_host_keys
 from lab.cluster_lab import Lab
 from lab.scripted_daemon import ANSWER, Reply, ScriptedDaemon, scripted_daemon
+from tiers import needs
 from timeouts import TIMEOUT
 
 MAC = "02:00:00:00:00:11"
@@ -262,6 +263,7 @@ async def test_the_installer_needs_its_iso_and_kernel_option(make: Callable[...,
         assert not daemon.of(ASK)
 
 
+@needs("sshd")
 async def test_ssh_into_the_machine(make: Callable[..., Machine], key: Path) -> None:
     """A key from the answer file works with a real sshd, which ends when the machine is switched off."""
     async with scripted_daemon() as daemon:
@@ -303,6 +305,7 @@ def alive(pid: int) -> bool:
         return False
 
 
+@needs("sshd")
 async def test_an_sshd_left_behind_is_ended(make: Callable[..., Machine]) -> None:
     """After the simulator was killed, the next power-on ends the old sshd, and no other process."""
     async with scripted_daemon() as daemon:

@@ -11,6 +11,7 @@ from deploy.lab.cluster import HaResource, Machine
 from deploy.lab.cluster.state import Guest
 from lab.cluster_lab import PASSWORD, Lab, eventually
 from lab.member_lab import Members, open_members
+from tiers import needs
 
 
 @pytest.fixture
@@ -56,6 +57,7 @@ async def test_authorized_keys(three: Members, tmp_path: Path) -> None:
     assert owners == {"operator", "root@pve1", "root@pve2", "root@pve3"}
 
 
+@needs("sshd")
 async def test_power(three: Members) -> None:
     """A member that is off is unreachable and offline. `reboot` switches it off and on."""
     assert await api_answers(three, "pve2")

@@ -52,6 +52,7 @@ url = "@URL@/first-boot"
 # --- parts ---------------------------------------------------------------------------------------
 
 
+@pytest.mark.full
 def test_cpio_is_read_by_cpio(tmp_path: Path) -> None:
     """GNU cpio unpacks the same content, permissions, links and directories."""
     if shutil.which("cpio") is None:
@@ -238,6 +239,7 @@ def extract(iso: Path, name: str) -> bytes:
     return target.read_bytes()
 
 
+@pytest.mark.full
 def test_iso_is_small_and_marked(iso: Path) -> None:
     """The import accepts it, and a second build is identical."""
     assert iso.stat().st_size < 30 << 20

@@ -101,3 +101,11 @@ def test_stored_names_keep_their_spelling():
     assert (STARTED_BY, RUNNING_SYSTEM, CEPH) == ("the schedule", "the running system", "a Ceph OSD")
     names = [content(kind, "x") for kind in ("zfs_member", "LVM2_member", "crypto_LUKS")]
     assert names == ["ZFS pool x", "volume group x", "encrypted data x"]
+
+
+@pytest.mark.parametrize(("ip", "is_used"), [("192.0.2.13", True), ("192.0.2.1", False), (None, False)])
+def test_an_address_that_the_host_has_reported_is_only_remembered(db, ip, is_used):
+    address = {"cidr": "192.0.2.13/24", "gateway": "192.0.2.1", "dns": "192.0.2.1"}
+    db.execute("UPDATE hosts SET options = ?, ip = ?", (json.dumps({"address": address}), ip))
+    migrate(db, migrations())
+    assert (hosts.get(db, 1).address_used_at is not None) is is_used

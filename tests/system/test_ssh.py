@@ -66,7 +66,8 @@ async def eventually(condition: Callable[[], object]) -> None:
 
 @pytest.fixture(scope="module")
 def sshd(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Sshd]:
-    assert SSHD, "these tests need OpenSSH's sshd"
+    if SSHD is None:
+        pytest.skip("missing: sshd")
     if os.geteuid() == 0:
         Path("/run/sshd").mkdir(exist_ok=True)
     home = tmp_path_factory.mktemp("sshd")

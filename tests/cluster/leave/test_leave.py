@@ -21,6 +21,7 @@ from provd.domain.operations import Departure, Kind, Operation, OperationOptions
 from provd.store import hosts, operations
 from provd.store.cluster import departures
 from provd.store.host_changes import Change
+from tiers import needs
 from timeouts import TIMEOUT
 
 NOW = datetime(2026, 11, 22, tzinfo=UTC)
@@ -195,6 +196,7 @@ async def test_does_not_remove_a_member_that_cannot_be_disarmed(world: World) ->
     assert told.startswith("pve2 cannot be removed from the cluster while it runs")
 
 
+@needs("sshd")
 async def test_a_removed_member_that_does_not_restart(world: World) -> None:
     """The operator is asked to restart it. It is not removed again."""
     shell = world.root("pve2") / "usr/local/sbin/sh"

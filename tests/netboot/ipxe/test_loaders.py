@@ -233,6 +233,7 @@ def test_detects_signatures(tmp_path: Path) -> None:
     }
 
 
+@pytest.mark.full
 def test_the_package_of_this_machine() -> None:
     """Identifies the installed Debian files: architecture, version, and defaults for BIOS and x64."""
     directory = Path("/usr/lib/ipxe")

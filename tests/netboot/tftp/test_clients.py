@@ -43,6 +43,7 @@ def client(request: pytest.FixtureRequest) -> Callable[[str, int, str, str], Seq
     return found
 
 
+@pytest.mark.full
 async def test_real_clients(client: Callable[[str, int, str, str], Sequence[str]], tmp_path: Path) -> None:
     """Each one downloads the file unchanged, and the download is reported."""
     async with open_server() as server:
@@ -55,6 +56,7 @@ async def test_real_clients(client: Callable[[str, int, str, str], Sequence[str]
             assert (reads[-1].name, reads[-1].outcome) == (name, Outcome.DONE)
 
 
+@pytest.mark.full
 async def test_real_clients_with_a_missing_file(
     client: Callable[[str, int, str, str], Sequence[str]], tmp_path: Path
 ) -> None:
@@ -72,6 +74,7 @@ async def test_real_clients_with_a_missing_file(
         assert server.reads == []
 
 
+@pytest.mark.full
 async def test_a_real_client_in_netascii_mode(tmp_path: Path) -> None:
     """The client has the same text."""
     if shutil.which("tftp") is None:
