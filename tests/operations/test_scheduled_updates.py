@@ -74,6 +74,9 @@ class Lab:
         cluster = SimpleNamespace(node=bool, quorate=True, offline=self.offline, qdevice_votes=0)
         return SimpleNamespace(cluster=cluster, ha_maintenance=(), ha_services=())
 
+    def check_kernel(self, name, found, *, unattended):
+        return []
+
     def members(self):
         return self.hosts
 
