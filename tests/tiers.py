@@ -6,6 +6,21 @@ from pathlib import Path
 import pytest
 
 FOLDERS = ("browser", "compat", "endtoend", "firmware", "live_system", "nodes", "service")
+FILES = (
+    "cluster/join/test_join.py",
+    "cluster/leave/test_leave.py",
+    "cluster/test_changes.py",
+    "lab/test_existing_member.py",
+    "lab/test_homelab.py",
+    "lab/test_machine.py",
+    "lab/test_members.py",
+    "profile/restore/test_actions.py",
+    "profile/restore/test_inventory.py",
+    "profile/restore/test_property.py",
+    "test_install.py",
+    "updates/boot/test_trial.py",
+)
+"""Their tests start SSH servers, or scripts with hundreds of processes."""
 FIXTURES = {"sshd"}
 """They skip their tests without a program of the system."""
 ONE_REBUILD = "tests/endtoend/rebuild/test_rebuild.py::test_a_machine_becomes_a_member"
@@ -19,6 +34,6 @@ def needs(*programs):
 
 def is_full(item):
     """A test that can be skipped needs root or something of the system, even if this machine has it."""
-    folder = item.path.relative_to(Path(__file__).parent).parts[0]
+    path = item.path.relative_to(Path(__file__).parent)
     can_skip = item.get_closest_marker("skipif") is not None or not FIXTURES.isdisjoint(item.fixturenames)
-    return can_skip or (folder in FOLDERS and item.nodeid != ONE_REBUILD)
+    return can_skip or str(path) in FILES or (path.parts[0] in FOLDERS and item.nodeid != ONE_REBUILD)
