@@ -20,6 +20,7 @@ from provd.cluster.api.member import (
     ClusterStatus,
     LoginRefused,
     Member,
+    NodeStatus,
     read_clock,
 )
 from provd.cluster.credentials.api_token import ApiToken
@@ -336,7 +337,9 @@ class ClusterConnection:
         for node in status.nodes:
             old = known.get(node.name.lower())
             address = str(node.ip) if node.ip is not None else old.address if old is not None else None
-            if node.name.lower() == configured:
+            if node.name.lower() == configured and (
+                candidate.configured or not await self._has_moved(node, ours, fingerprints.get(node.name))
+            ):
                 address = ours  # its address in the cluster's own network can differ
             # Members without a certificate or address are unusable.
             if address is not None and (fingerprint := fingerprints.get(node.name)):
@@ -361,6 +364,19 @@ class ClusterConnection:
         is_changed = any(_is_changed(one, known.get(one.name.lower())) for one in seen)
         if gone or identity is not None or is_changed or certificates or len(self.listed_last()) != len(seen):
             await self._store.write(write)
+
+    async def _has_moved(self, node: NodeStatus, former: str, fingerprint: str | None) -> bool:
+        """Whether it answers only at its listed address. One from the configuration file always stays."""
+        if self._access.created is None or not (node.online and node.ip and fingerprint):
+            return False
+
+        async def answers(address: str) -> bool:
+            with suppress(ClusterFailed), trio.move_on_after(LAST_LOGIN_SECONDS):
+                await read_clock(address, self.section.api_port, fingerprint)
+                return True
+            return False
+
+        return str(node.ip) != former and await answers(str(node.ip)) and not await answers(former)
 
     def _new_certificates(self, asked: Candidate, seen: Sequence[RememberedMember]) -> set[str]:
         """None if `asked` belongs to a former cluster, which had a node at the same address."""

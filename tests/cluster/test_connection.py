@@ -306,6 +306,26 @@ async def test_a_created_cluster_needs_no_configuration(tmp_path: Path) -> None:
         assert lab.told() == []
 
 
+@pytest.mark.parametrize(("down", "number"), [([], 1), (["pve1"], 99)])
+async def test_follows_the_connected_node_if_it_answers_at_a_new_address(tmp_path, down, number):
+    async with open_lab(tmp_path) as lab:
+        await lab.served_by()
+        [first] = [
+            evolve(one, address=f"{NET}.99") for one in lab.connection.remembered() if one.name == "pve1"
+        ]
+        key = Seal(bytes(32)).seal(KeyPair.generate("a test").seed, "created_cluster/key")
+        created = CreatedCluster(
+            name="lab", first_host=None, sealed_key=key, address=first.address, fingerprint=first.fingerprint
+        )
+        await lab.store.write(lambda db: (created_cluster.put(db, created), members.remember(db, [first])))
+        lab.connection = lab.open_link(existing_node=None, join_fingerprint="")
+        with lab.cluster.edit() as state:
+            state.faults.peer_down = down
+        for _ in range(2):
+            await lab.served_by()
+            assert lab.remembered()["pve1"] == (f"{NET}.{number}", first.fingerprint)
+
+
 async def test_a_changed_certificate_without_another_member(tmp_path: Path) -> None:
     """The error has both fingerprints and the name of the setting."""
     async with open_lab(tmp_path, size=1) as lab:

@@ -14,6 +14,7 @@ from provd.domain.lifecycle import State
 from provd.domain.machines.power import PowerFailed, PowerState
 from provd.netboot.power.control import PowerControl
 from provd.preflight.collect import POWER_SECONDS
+from provd.store.cluster import member_machines
 from provd.system.ports import listening
 
 
@@ -36,9 +37,18 @@ class OldMachines:
     async def look(self, host: Host) -> SignsOfLife:
         answers = await self.members.is_running(MemberMachine(name=host.hostname))
         if not answers and host.state is State.READY and host.ip is not None:
-            answers = bool(await self.running({host.hostname: str(host.ip)}))
+            answers = bool(await listening(self._addresses(host), self.ports, PROBE_SECONDS))
         power, driver = await self.power_of(host)
         return SignsOfLife(answers=answers, power=power, driver=driver)
+
+    def _addresses(self, host: Host) -> list[str]:
+        """A node may have moved since its installation, and another machine may have its former address."""
+        known = self.members.store.read(member_machines.current)
+        listed = [address for one in known if one.is_called(host.hostname) for address in one.addresses]
+        # An offline node may be listed only with its corosync links, which provd need not reach.
+        remembered = self.members.connection.remembered()
+        used = [one.address for one in remembered if one.name.lower() == host.hostname]
+        return used if used and str(host.ip) not in listed else [str(host.ip)]
 
     async def power_of(self, host: Host) -> tuple[PowerState, str]:
         """With the name of the driver that says so."""
