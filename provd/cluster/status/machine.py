@@ -40,7 +40,7 @@ records() {
 records ROOT findmnt --noheadings --output SOURCE /
 if [ -e "$r/var/lib/vz/dump" ]; then
     dots="$(find -H "$r/var/lib/vz/dump" -name 'vzdump-*' ! -name '*.log' ! -name '*.notes' \\
-        ! -name '*.protected' -printf .)" || echo UNREAD=find
+        ! -name '*.protected' -printf .)" || echo UNCOUNTED=find
     echo "BACKUPS=${#dots}"
 fi
 echo "BACKUPS_ON=$(findmnt --noheadings --output SOURCE --target /var/lib/vz/dump 2>/dev/null)"
@@ -113,13 +113,15 @@ def parse_description(output: str) -> Machine:
         links=tuple(_links(devices)),
         disks=tuple(disk for disk in disks if disk.device),
     )
-    if failed := _failed_programs(firmware, devices):
-        return Machine(identity, {}, unread=f"{listed(failed)} failed")
     names = _volume_groups(firmware.get("VOLUME_GROUPS", ""))
     root, place = firmware.get("ROOT", ""), firmware.get("BACKUPS_ON", "")
     root_pool = root.partition("/")[0]
     same_group = root.startswith("/dev/mapper/") and place.partition("-")[0] == root.partition("-")[0]
     erased = place in (root, "") or same_group or (root_pool and place.partition("/")[0] == root_pool)
+    if erased and "UNCOUNTED" in firmware:  # Backups on a share or a data disk need no count.
+        firmware["UNREAD"] = firmware["UNCOUNTED"]
+    if failed := _failed_programs(firmware, devices):
+        return Machine(identity, {}, unread=f"{listed(failed)} failed")
     members = firmware.get("MEMBERS", "").split(";")  # lsblk shows only one device of a btrfs as mounted.
     # A disk that has left the root pool, or is from an older one, has the same label.
     in_pool = pool_disks(firmware.get("POOL", ""), identity.disks)

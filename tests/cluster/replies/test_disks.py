@@ -99,6 +99,13 @@ async def test_a_hidden_device_and_an_empty_card_reader_are_no_gap(node):
     assert RUNNING_SYSTEM in (await read(node)).contents["/dev/sdb"]
 
 
+async def test_a_share_for_backups_may_have_a_directory_that_root_cannot_read(node):
+    node.program("findmnt", 'case "$*" in *dump) echo nas:/backups;; *) echo /dev/mapper/pve-root;; esac')
+    node.program("find", "printf .; exit 1")
+    found = await read(node)
+    assert (found.unread, found.backups) == ("", 0)
+
+
 async def test_backups_in_an_unknown_place_count_as_erased(node):
     node.program("findmnt", 'case "$*" in *dump) exit 1;; esac; echo /dev/mapper/pve-root')
     assert (await read(node)).backups == 1
