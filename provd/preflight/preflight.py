@@ -77,6 +77,7 @@ CHECKS: tuple[Callable[[Facts], Check | None], ...] = (
     network.profile,
     reach.vlan,
     reach.uplink,
+    reach.cable,
     reach.bond,
     reach.ssh,
     installation.power,

@@ -2,6 +2,8 @@
 
 from datetime import timedelta
 from ipaddress import ip_address, ip_interface
+from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 from attrs import evolve
@@ -12,9 +14,12 @@ from provd.domain.cluster.snapshot import Membership, NodeFacts, Snapshot
 from provd.domain.hosts import HostOptions
 from provd.domain.installation.profile import NO_PROFILE
 from provd.domain.installation.restore import Restore
+from provd.domain.lifecycle import State
 from provd.preflight.address import choose_address
 from provd.preflight.checks import reach
 from provd.preflight.facts import Restoration
+from provd.preflight.preflight import run_checks
+from provd.preflight.replacement import old_machine
 from provd.profile.restore.archive import Entry
 from provd.profile.restore.plan import Plan
 from provd.profile.restore.settings import Settings
@@ -30,6 +35,8 @@ TAGGED = [
     f"{AWARE}; mgmt: @, vlan-id 40, vlan_raw_device vmbr0",
     f"{AWARE}, address 192.168.1.3/24; vmbr0.40: @",
     "lan.40: @",
+    "vmbr0: @, bridge-ports lan.40 vxlan0",
+    "lan: bond-master bond0; bond0: bond-slaves none; vmbr0: @, bridge-ports bond0.40",
     "vmbr0: @, bridge-ports lan.40",
     "vmbr0: @; vmbr0: bridge_ports lan.40",
     "bond0: bond-slaves lan san; vmbr0v40: @, bridge-ports bond0.40",
@@ -88,6 +95,41 @@ def test_an_address_that_the_switch_sees_untagged_passes(short):
     facts = facts_of(system(short))
     assert "lan" in {one.card for one in facts.uplinks}
     assert (reach.vlan(facts), reach.uplink(facts), reach.bond(facts)) == (None, None, None)
+    assert reach.cable(facts) is None
+
+
+@pytest.mark.parametrize(
+    "short",
+    [
+        "vmbr0: bridge-ports lan; vmbr1: @, bridge-ports none",
+        OVS.replace("lan ", "") + ", ovs_options tag=40",
+        "san: @, wpa-ssid home",
+        "wlp3s0: @",
+    ],
+)
+def test_an_address_without_a_cable_blocks(short):
+    for runs in (True, False):
+        facts = facts_of(system(short), runs=runs)
+        assert "cable" in {one.name for one in run_checks(facts).blockers}
+        assert reach.uplink(facts) is None
+    assert reach.cable(facts_of(system(short), at("172.16.0.9/24"))) is None
+
+
+@pytest.mark.parametrize(("listed", "answers"), [(["10.0.0.9"], "10.0.0.9"), ([], "10.0.0.3")])
+async def test_only_an_answer_at_its_newest_address_is_a_sign_of_life(monkeypatch, listed, answers):
+    moved = evolve(host(), state=State.READY, ip=ip_address("10.0.0.3"))
+    known = [SimpleNamespace(name=moved.hostname.upper(), address=one) for one in listed]
+    members = SimpleNamespace(
+        is_running=AsyncMock(return_value=False),
+        store=SimpleNamespace(read=lambda _: []),
+        connection=SimpleNamespace(remembered=lambda: known),
+    )
+    machines = old_machine.OldMachines(members, SimpleNamespace(drivers=lambda _: ()), (22,))
+    for address in ("10.0.0.3", "10.0.0.9"):
+        monkeypatch.setattr(
+            old_machine, "listening", AsyncMock(side_effect=lambda asked, *_, up=address: {up} & {*asked})
+        )
+        assert (await machines.look(moved)).answers is (address == answers)
 
 
 def test_a_tag_in_the_profile_of_a_new_machine_blocks():
@@ -99,6 +141,10 @@ def test_an_address_on_another_card_blocks_until_that_card_is_named():
     facts = facts_of(system("vmbr0: @, bridge-ports san"))
     assert reach.uplink(facts).blocks
     assert reach.uplink(evolve(facts, plan=evolve(facts.plan, management_nic="san"))) is None
+
+
+def test_a_second_card_in_the_same_network_may_boot():
+    assert reach.uplink(facts_of(system("vmbr0: @, bridge-ports san; lan: address 10.0.0.77/24"))) is None
 
 
 def test_lacp_is_a_warning():

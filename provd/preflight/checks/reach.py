@@ -46,10 +46,13 @@ def vlan(facts: Facts) -> Check | None:
 
 def uplink(facts: Facts) -> Check | None:
     old = facts.restoration.newest
-    untagged = frozenset(one for one in facts.uplinks if not one.tag)
+    untagged = frozenset(one for one in facts.uplinks if not one.tag and not one.is_wireless)
     if old is None or isinstance(facts.plan, str) or not untagged:
         return None
     card, carriers = installer_card(facts, old), {one.card for one in untagged}
+    for own in network.addresses(old):
+        if facts.plan.address and own.network == facts.plan.address.cidr.network:
+            carriers |= {one.card for one in network.uplinks_to(old, own.ip) if not one.tag}
     if facts.plan.address and card and card not in carriers and carriers & {*network.cards(old).values()}:
         return blocked(
             UPLINK,
@@ -59,6 +62,23 @@ def uplink(facts: Facts) -> Check | None:
             f"{card} is connected to the same network.",
         )
     return None
+
+
+def cable(facts: Facts) -> Check | None:
+    """A bridge without ports leads only to guests, such as a router that has the network cards."""
+    old, wanted = facts.restoration.newest, facts.host.options.address or facts.comeback.address
+    if old is None or wanted is None or not all(one.is_wireless for one in facts.uplinks):
+        return None
+    if not any(wanted.cidr.ip in one.network for one in network.addresses(old)):
+        return None
+    way = "Wi-Fi" if facts.uplinks else "a bridge without a network card"
+    return blocked(
+        "cable",
+        f"{facts.name} reaches the network of {wanted.cidr.ip} only through {way}. The installer needs a "
+        "wired network card there, or provd would not reach the new system.",
+        advice=f"Connect the network card that boots to that network, which has to work while the guests of "
+        f"{facts.name} are off. Only then override the check cable.",
+    )
 
 
 def bond(facts: Facts) -> Check | None:

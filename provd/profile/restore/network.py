@@ -164,7 +164,9 @@ def uplinks_to(system: Settings, address: IPAddress) -> frozenset[Uplink]:
     every = stanzas(system)
     near = [one for one in every if any(address in own.network for own in one.addresses)]
     exact = [one for one in near if any(address == own.ip for own in one.addresses)]
-    return frozenset(way for one in exact or near for way in uplinks(every, one.name))
+    found = frozenset(way for one in exact or near for way in uplinks(every, one.name))
+    # Other ports of a bridge, such as a tunnel, do not lead to the switch.
+    return frozenset(way for way in found if way.card in cards(system).values()) or found
 
 
 def management_uplinks(system: Settings, known: IPAddress | None) -> frozenset[Uplink]:

@@ -18,6 +18,7 @@ class Uplink:
     tag: str = ""
     """As the switch sees it. Empty: none."""
     lacp: bool = False
+    is_wireless: bool = False
 
 
 def uplinks(stanzas: Sequence[Stanza], name: str) -> frozenset[Uplink]:
@@ -25,6 +26,8 @@ def uplinks(stanzas: Sequence[Stanza], name: str) -> frozenset[Uplink]:
     merged: dict[str, Stanza] = {}
     for one in stanzas:
         merged.setdefault(one.name, Stanza(one.name, one.method, [])).options.extend(one.options)
+        if bond := _first(one, "bond-master"):
+            merged.setdefault(bond, Stanza(bond, "", [])).options.append(("bond-slaves", one.name))
     return frozenset(_beneath(merged, Uplink(name.partition(":")[0]), frozenset()))
 
 
@@ -37,7 +40,7 @@ def _beneath(known: Mapping[str, Stanza], way: Uplink, above: frozenset[str]) ->
     is_lacp = _first(own, "bond-mode") in ("802.3ad", "4") or _ovs(own, "lacp") in ("active", "passive")
     way = evolve(way, tag=tag or way.tag, lacp=way.lacp or is_lacp)
     if not lower:
-        yield way
+        yield evolve(way, is_wireless=own.name.startswith("wl") or bool(own.values("wpa-ssid", "wpa-conf")))
     for name in lower:
         port = known.get(name) or Stanza(name, "", [])
         if _first(port, "ovs-type") != "OVSIntPort" and (left := _leaving(own, port, way.tag)) is not None:
