@@ -17,6 +17,7 @@ async def test_loads_large_packages_only_when_they_are_used(tmp_path: Path) -> N
     lab, token = prepare(tmp_path / "lab", port=free_port()), f"provd_{secrets.token_urlsafe(32)}"
     command = [sys.executable, "-X", "importtime", "-m", "provd", "serve", "--config", str(lab.configuration)]
     environ = {"PROVD_API_TOKEN": token, "PYTHONPATH": str(Path(__file__).parents[1])}
+    environ["RUNTIME_DIRECTORY"] = str(tmp_path / "run")
     async with started(command, tmp_path, environ), lab.client(token) as client:
         (await client.get("/")).raise_for_status()
     loaded = re.findall(r"^import time:.*\| +([\w.]+)$", (tmp_path / "log").read_text(), re.MULTILINE)

@@ -14,6 +14,7 @@ from provd.images import installer_files as room
 from provd.images.composite_file import CompositeFile, Extent
 from provd.images.installer_files import INITRD, ISO, KERNEL, MERGED, installer_files
 from provd.images.installer_mode import MODE_FILE_SIZE
+from tiers import needs
 
 MODE_OFFSET = 4096
 MODE_FILE = b"# the mode file".ljust(MODE_FILE_SIZE)
@@ -132,6 +133,7 @@ def zstd_frame(data: bytes) -> int:
 
 @pytest.mark.parametrize("compression", COMPRESSIONS)
 @pytest.mark.parametrize("odd", range(4))
+@needs("cpio", "zstd", "busybox")
 def test_the_merged_initrd_contains_the_iso_and_the_original_files(
     tmp_path: Path, compression: str, odd: int
 ) -> None:
@@ -159,6 +161,7 @@ def archive(files: Mapping[str, CompositeFile]) -> bytes:
 
 
 @pytest.mark.parametrize("cpio", [["cpio"], ["busybox", "cpio"]])
+@needs("cpio", "zstd", "busybox")
 def test_cpio_lists_and_unpacks_it(
     tmp_path: Path, files: Mapping[str, CompositeFile], archive: bytes, cpio: list[str]
 ) -> None:

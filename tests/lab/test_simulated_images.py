@@ -36,6 +36,7 @@ async def test_erases_disks_and_tests_the_hardware(tmp_path: Path) -> None:
         tmp_path / "lab", port=homelab.free_port(), members=0, specs=BARE[:1], own_images=True
     )
     environ = {"PATH": f"{lab.programs}:{os.environ['PATH']}", "PROVD_API_TOKEN": TOKEN}
+    environ["RUNTIME_DIRECTORY"] = str(tmp_path / "run")
     log = tmp_path / "provd.log"
     daemon = start_provd(("serve", "--config", str(lab.configuration)), out=log, err=log, environ=environ)
     try:
