@@ -1,7 +1,7 @@
 """Applies the conditions to a running operation. Each look reads all facts again."""
 
 import math
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from functools import partial
 
 import trio
@@ -23,7 +23,7 @@ from provd.domain.checks import Check
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.placement import Placement, Refusals
 from provd.domain.cluster.quorum import NO_VOTES, RequiredVotes, quorum_without
-from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
+from provd.domain.errors import ClusterFailed, DeadlinePassed
 from provd.domain.operations import Guests, Kind, Operation
 from provd.domain.text.wording import duration, listed
 from provd.store import leftovers
@@ -179,7 +179,7 @@ class Gate:
 
     async def require_safe_drain(self, context: OperationContext) -> None:
         """Before HA moves the services of the node away. Raises `ClusterFailed`."""
-        if await self._copies(context):
+        if await self._copies(context, avoid=context.node):
             absence = absence_of(context)
             facts = await self._patient_reader.add_to(await self._survey(context), absence)
             # By now, HA ignores the services that are to be shut down.
@@ -189,29 +189,37 @@ class Gate:
     async def require_safe_return(self, context: OperationContext) -> None:
         """Before HA moves services back, or to the node that their rule prefers. Raises `ClusterFailed`."""
         admin, node, password = self.reader.admin, context.node, context.password
-        if not (
-            here := {one.vmid: one for one in await self._copies(context) if one.node.lower() == node.lower()}
-        ):
+        copies = await self._copies(context, avoid=node)
+        if not (here := [one for one in copies if one.node.lower() == node.lower()]):
             return
-        coming = set(await admin.displaced_from(node, password))
-        started = here.keys() & {one.vmid for one in await admin.services(password) if not one.stays}
-        for guest in (one for one in await admin.guests(password, avoid=node) if one.vmid in started):
-            try:
-                rule = (await admin.migrations(guest.node, [guest])).services.get(guest.vmid)
-            except SshFailed as exc:
-                raise ClusterFailed(
-                    f"provd could not read the HA rules of guest {guest.vmid}: {exc}"
-                ) from exc
-            if rule is not None and rule.priority(node) > rule.priority(guest.node):
-                coming.add(guest.vmid)
-        if found := [here[vmid] for vmid in sorted(coming & started)]:
+        started = {one.vmid: one.node for one in await admin.services(password) if not one.stays}
+        coming = started.keys() & await admin.displaced_from(node, password)
+        if found := [one for one in here if one.vmid in coming]:
             raise ClusterFailed(conditions.explained(set_aside.overwritten_by_ha(found)))
+        await self._require_no_failback(context, here, started)
 
-    async def _copies(self, context: OperationContext) -> Sequence[set_aside.Copy]:
+    async def require_safe_join(self, context: OperationContext) -> None:
+        """HA uses a node as soon as it joins. Only for provd's own records. Raises `ClusterFailed`."""
+        if context.fleet.store.read(leftovers.guests_set_aside):
+            await self.require_safe_return(context)
+
+    async def require_safe_start(self, context: OperationContext, vmid: int, node: str) -> None:
+        """Before HA starts this guest on `node`. A dead node may return. Raises `ClusterFailed`."""
+        await self._require_no_failback(context, await self._copies(context, avoid=""), {vmid: node})
+
+    async def _require_no_failback(
+        self, context: OperationContext, copies: Sequence[set_aside.Copy], homes: Mapping[int, str]
+    ) -> None:
+        if copies := [one for one in copies if one.vmid in homes]:
+            rules = await self.reader.admin.affinities(context.password)
+            if check := set_aside.preferred_by_ha(copies, homes, rules):
+                raise ClusterFailed(conditions.explained(check))
+
+    async def _copies(self, context: OperationContext, *, avoid: str) -> Sequence[set_aside.Copy]:
         """An operator can override that the jobs are unknown, unless provd has set a copy aside."""
         before = context.fleet.store.read(Away.read)
         try:
-            jobs = await self.reader.admin.replication_jobs(context.password, avoid=context.node)
+            jobs = await self.reader.admin.replication_jobs(context.password, avoid=avoid)
         except ClusterFailed:
             if before.set_aside:
                 raise

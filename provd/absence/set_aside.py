@@ -5,9 +5,9 @@ runs even such a job (pve-guest-common, `find_local_replication_job`), so `migra
 No check of this module can be forced: the owner gives a copy up by enabling its job.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.absence.away import Away
 from provd.absence.facts import Absence, AbsenceFacts, Purpose
@@ -15,6 +15,7 @@ from provd.absence.guest_plan import plan_guests
 from provd.absence.places import Places
 from provd.domain.checks import Check, impossible, ok
 from provd.domain.cluster.cluster import ReplicationJob, Survey
+from provd.domain.cluster.migration import Affinity
 from provd.domain.cluster.placement import Way
 from provd.domain.text.wording import listed
 from provd.store.leftovers import set_aside_step
@@ -79,6 +80,21 @@ def moved_by_ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
 
 def overwritten_by_ha(copies: Sequence[Copy]) -> Check:
     return refusal(copies, "would be overwritten if HA migrated the guest there")
+
+
+def preferred_by_ha(
+    copies: Sequence[Copy], homes: Mapping[int, str], rules: Mapping[int, Affinity]
+) -> Check | None:
+    """`homes` has the node on which each of their guests runs."""
+    found = [one for one in copies if rules.get(one.vmid, Affinity()).leaves(homes[one.vmid], one.node)]
+    if not found:
+        return None
+    check = overwritten_by_ha(found)
+    keep = (
+        "To keep it, turn off Failback for the HA service (in an HA group: set nofailback), and let its rule "
+        "allow the node that has the guest now."
+    )
+    return evolve(check, advice=f"{check.advice} {keep}")
 
 
 def erased(copies: Sequence[Copy]) -> Check | None:

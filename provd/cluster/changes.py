@@ -21,7 +21,7 @@ from provd.cluster.leave import commands as leave_commands
 from provd.cluster.leave.ha_rules import forget_node
 from provd.cluster.ssh.member_keys import MemberKeys
 from provd.cluster.ssh.shell import shell
-from provd.cluster.status.affinity import read_displaced
+from provd.cluster.status.affinity import read_affinities, read_displaced
 from provd.cluster.status.fencing import Fencing, read_fencing
 from provd.cluster.status.machine import Machine, describe_command, parse_machine
 from provd.cluster.status.migrations import read_migrations
@@ -36,7 +36,7 @@ from provd.cluster.status.survey import (
 from provd.cluster.status.versions import read_versions
 from provd.config.provisioning import SshSection
 from provd.domain.cluster.cluster import Cluster, Guest, HaService, ReplicationJob
-from provd.domain.cluster.migration import Migrations
+from provd.domain.cluster.migration import Affinity, Migrations
 from provd.domain.cluster.versions import Versions
 from provd.domain.errors import ClusterFailed, HostKeyMismatch, SshFailed
 from provd.domain.hosts import IPAddress
@@ -155,6 +155,9 @@ class ClusterAdmin:
     async def replication_jobs(self, password: Secret | None, *, avoid: str) -> Sequence[ReplicationJob]:
         member = await self._connection.member(password, avoid={avoid})
         return await read_replication(member, await read_guests(member))
+
+    async def affinities(self, password: Secret | None) -> Mapping[int, Affinity]:
+        return await read_affinities(await self._connection.member(password))
 
     async def displaced_from(self, name: str, password: Secret | None) -> frozenset[int]:
         return await read_displaced(await self._connection.member(password, avoid={name}), name)

@@ -10,7 +10,7 @@ from contextlib import suppress
 import trio
 from attrs import evolve
 
-from provd.absence import conditions
+from provd.absence import conditions, set_aside
 from provd.absence.facts import Absence, Purpose
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.credentials.passwords import ClusterPasswords
@@ -78,6 +78,8 @@ class DecommissionStarter:
         disks = self._fleet.store.read(lambda db: known_disks(db, host.id)) if wipe else None
         options = OperationOptions(member=member, drain=self._drain, disks=disks)
         if survey is None or member is None:
+            if wipe and (kept := set_aside.erased(set_aside.copies_on(host.hostname, survey, facts.away))):
+                raise Conflict(conditions.explained(kept))
             return options, survey
         # The guests of an offline member stay on its disks, unless those are erased.
         keeps_guests = wipe or member.online

@@ -12,8 +12,11 @@ from provd.absence import set_aside
 from provd.absence.away import Away
 from provd.absence.gate import Gate
 from provd.absence.reader import AbsenceReader
+from provd.cluster.leave.guests import GuestMigration
+from provd.cluster.status.affinity import RuleRow, StatusRow, affinities
 from provd.domain.cluster.cluster import HaService, ReplicationJob
-from provd.domain.cluster.migration import NO_GUESTS, Affinity
+from provd.domain.cluster.migration import Affinity
+from provd.domain.cluster.placement import Placement, Way
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import HostOptions, Mac
 from provd.store import hosts, leftovers
@@ -65,13 +68,37 @@ def test_the_record_of_release_0_6_counts_and_a_suspended_job_stays_disabled(db)
 @pytest.mark.parametrize(("displaced", "priorities"), [({100}, {}), (set(), {"pve3": 2, "pve1": 1})])
 async def test_a_maintenance_does_not_end_if_ha_would_bring_the_guest(store, displaced, priorities):
     admin = AsyncMock()
-    admin.replication_jobs.return_value, admin.guests.return_value = [JOB], [guest(100, on="pve1")[0]]
+    admin.replication_jobs.return_value = [JOB]
     admin.services.return_value = [HaService(sid="vm:100", node="pve1", state="started")]
-    admin.displaced_from.return_value, admin.migrations.return_value = set(), NO_GUESTS
+    admin.displaced_from.return_value, admin.affinities.return_value = set(), {}
     gate = Gate(None, AbsenceReader(admin), None)
     context = SimpleNamespace(node="pve3", password=None, fleet=SimpleNamespace(store=store))
     await gate.require_safe_return(context)
     admin.displaced_from.return_value = displaced
-    admin.migrations.return_value = evolve(NO_GUESTS, services={100: Affinity(priorities=priorities)})
+    admin.affinities.return_value = {100: Affinity(priorities=priorities)}
     with pytest.raises(ClusterFailed, match="pvesr enable 100-0"):
         await gate.require_safe_return(context)
+
+
+@pytest.mark.parametrize(
+    ("failback", "rule", "moves"),
+    [
+        (True, RuleRow(resources="vm:100", nodes="pve3"), True),
+        (False, RuleRow(resources="vm:100", nodes="pve3"), False),
+        (False, RuleRow(resources="vm:100", nodes="pve3", strict=True), True),
+        (True, RuleRow(resources="vm:100", nodes="pve3,pve1"), False),
+        (True, RuleRow(group="home", nodes="pve3:2,pve1:1", nofailback=True), False),
+        (False, RuleRow(group="home", nodes="pve3:2,pve1:1"), True),
+    ],
+)
+def test_without_failback_a_service_stays_where_its_rule_allows_it(failback, rule, moves):
+    rules = affinities([StatusRow(sid="vm:100", group="home", failback=failback)], [rule])
+    check = set_aside.preferred_by_ha(set_aside.behind_jobs([JOB], Away()), {100: "pve1"}, rules)
+    assert (check is not None) == moves
+
+
+async def test_nobody_is_told_to_make_the_migration_that_provd_refuses():
+    moves = AsyncMock(return_value=[Placement(guest(100)[0], Way.STAYS, "it would overwrite its copy")])
+    with pytest.raises(ClusterFailed, match="overwrite") as failure:
+        await GuestMigration(None).move_away(AsyncMock(), moves)
+    assert "qm migrate" not in " ".join(failure.value.reason.advice)

@@ -186,5 +186,6 @@ def _service_row(state: ClusterState, resource: HaResource) -> dict[str, Any]:
         "state": shown,
         "crm_state": shown,
         "request_state": resource.state,
+        "failback": int(resource.failback),
         "status": f"{resource.sid} ({resource.node}, {resource.state})",
     }

@@ -123,6 +123,7 @@ class HaResource:
     node: str
     state: str = "started"
     maintenance_node: str | None = None  # where it returns after that node's maintenance
+    failback: bool = True  # it is only shown
 
 
 @define(kw_only=True)

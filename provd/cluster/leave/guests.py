@@ -261,7 +261,10 @@ def _require_places(placements: Sequence[Placement], *, may_restart: bool) -> No
         if one.way in excuses
     ]
     if problems:
-        raise ClusterFailed("; ".join(problems), advice=[MOVE_IT])
+        # A migration by hand would do the very harm for which a guest stays, such as to overwrite a copy.
+        stays = any(one.way is Way.STAYS for one in placements)
+        advice = "Remove the cause, then try again." if stays else MOVE_IT
+        raise ClusterFailed("; ".join(problems), advice=[advice])
 
 
 def _not_migrated(guest: Guest, why: str) -> ClusterFailed:

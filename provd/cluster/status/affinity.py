@@ -5,7 +5,8 @@ from collections.abc import Mapping, Sequence
 from attrs import evolve, field, frozen
 
 from provd.cluster.api.member import Member
-from provd.cluster.api.responses import parse
+from provd.cluster.api.responses import parse, rows, unexpected
+from provd.cluster.status.survey import read_rule_replies
 from provd.domain.cluster.migration import Affinity
 
 
@@ -17,6 +18,7 @@ class StatusRow:
     node: str = ""
     state: str = ""
     group: str = ""
+    failback: bool = True
 
 
 @frozen(kw_only=True)
@@ -29,6 +31,7 @@ class RuleRow:
     affinity: str = ""
     strict: bool = False
     restricted: bool = False
+    nofailback: bool = False
     disable: bool = False
 
 
@@ -54,10 +57,23 @@ async def read_displaced(member: Member, node: str) -> frozenset[int]:
     return frozenset(_vmid(sid) for sid, it in manager.service_status.items() if it.maintenance_node == node)
 
 
+async def read_affinities(member: Member) -> Mapping[int, Affinity]:
+    """Raises `ClusterFailed`."""
+    asked = f"{member.name}/cluster/ha"
+    status = rows(await member.get("/cluster/ha/status/current"), asked)
+    rules = [row for reply in await read_rule_replies(member) for row in rows(reply, asked)]
+    try:
+        return affinities(
+            [parse(StatusRow, row, asked) for row in status], [parse(RuleRow, row, asked) for row in rules]
+        )
+    except ValueError as exc:
+        raise unexpected(asked, f"unreadable rules: {exc}") from exc
+
+
 def affinities(status: Sequence[StatusRow], rules: Sequence[RuleRow]) -> Mapping[int, Affinity]:
     """Raises `ValueError`."""
     managed = {_vmid(row.sid): row for row in status if row.sid and row.state != "ignored"}
-    found = {vmid: Affinity(node=row.node) for vmid, row in managed.items()}
+    found = {vmid: Affinity(node=row.node, failback=row.failback) for vmid, row in managed.items()}
     for rule in (one for one in rules if not one.disable):
         named = {_vmid(sid) for sid in rule.resources.split(",") if sid}
         named |= {vmid for vmid, row in managed.items() if rule.group and row.group == rule.group}
@@ -67,6 +83,8 @@ def affinities(status: Sequence[StatusRow], rules: Sequence[RuleRow]) -> Mapping
 
 
 def _with_rule(affinity: Affinity, rule: RuleRow, others: set[int]) -> Affinity:
+    if rule.group:
+        affinity = evolve(affinity, failback=not rule.nofailback)
     if rule.nodes:
         if rule.affinity == "negative":
             avoided = frozenset(entry.strip().partition(":")[0] for entry in rule.nodes.split(","))

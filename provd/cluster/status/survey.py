@@ -192,21 +192,23 @@ async def read_ha_maintenance(member: Member) -> frozenset[str]:
 
 
 async def read_ha_rules(member: Member) -> tuple[HaRule, ...]:
+    rules, groups = await read_rule_replies(member)
+    found = survey_parse.parse_ha_rules(rules, asked(member, "/cluster/ha/rules"))
+    return found + survey_parse.parse_ha_groups(groups, asked(member, "/cluster/ha/groups"))
+
+
+async def read_rule_replies(member: Member) -> tuple[object, object]:
     """PVE 9 has rules, and rejects requests for groups after their migration. PVE 8 has only groups."""
-    rules: tuple[HaRule, ...] | None = None
-    path = "/cluster/ha/rules"
     try:
-        rules = survey_parse.parse_ha_rules(await member.get(path), asked(member, path))
+        rules = await member.get("/cluster/ha/rules")
     except MemberRefused as exc:
         if exc.status != 501:
             raise
-    path = "/cluster/ha/groups"
+        return [], await member.get("/cluster/ha/groups")
     try:
-        return (rules or ()) + survey_parse.parse_ha_groups(await member.get(path), asked(member, path))
+        return rules, await member.get("/cluster/ha/groups")
     except MemberRefused:
-        if rules is None:
-            raise
-    return rules
+        return rules, []
 
 
 async def read_certificate(read: Reader, node: str, listed: str, found: dict[str, Certificate]) -> None:

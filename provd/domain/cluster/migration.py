@@ -91,12 +91,18 @@ class Affinity:
     """The nodes of a negative rule, which prefers all others."""
     together: frozenset[int] = frozenset()
     apart: frozenset[int] = frozenset()
+    failback: bool = True
 
     def priority(self, node: str) -> int:
         """Negative for a node that its rule does not prefer."""
         if self.avoided:
             return -1 if node in self.avoided else 0
         return self.priorities.get(node, -1)
+
+    def leaves(self, home: str, other: str) -> bool:
+        """Whether HA can migrate the started service from `home` as soon as `other` is available."""
+        must_leave = self.strict and self.priority(home) < 0
+        return (self.failback or must_leave) and self.priority(other) > self.priority(home)
 
 
 @frozen(kw_only=True)

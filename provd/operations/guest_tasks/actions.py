@@ -202,6 +202,7 @@ class _Order:
                 if not await self._is_running(look):
                     raise ClusterFailed("it does not run after its start. See its task log")
             else:
+                await context.services.gate.require_safe_start(context, guest.vmid, guest.node)
                 if service.state == "error":  # HA leaves this state only through `disabled`.
                     await self._disable_in_ha(look)
                 await self._set_ha_state(service.sid, "started")

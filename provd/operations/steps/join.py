@@ -74,7 +74,10 @@ def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNode:
 
 
 async def _wait_for_turn(context: Context) -> None:
-    await _joiner(context).acquire_lock(await context.with_password())
+    joiner = _joiner(context)
+    await joiner.acquire_lock(context := await context.with_password())
+    if isinstance(joiner, ClusterJoin):
+        await context.services.gate.require_safe_join(context)
 
 
 async def _join(context: Context) -> None:

@@ -5,11 +5,12 @@ import shlex
 
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.programs import main as run_program
-from deploy.lab.cluster.state import HaResource, Task
+from deploy.lab.cluster.state import HaResource, HaRule, Task
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import held
 from endtoend.recovery.test_guest_tasks import actions, add_guests, guest, order
+from endtoend.recovery.test_last_node import install
 from endtoend.updates.small_clusters import SHUT_DOWN, dry_run, run
 from provd.domain.activity import Event
 
@@ -105,3 +106,36 @@ async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_c
         follow(three, over["detail"])
         await world.until_over(await world.call("DELETE", f"{THREE}/maintenance", expect=202))
         assert guest(world, 103).node == "pve3"
+
+
+def prefer_pve3(world, state, *, failback):
+    with world.cluster.edit() as cluster:
+        node = cluster.guests[0].node
+        cluster.ha_resources = [HaResource(sid="vm:103", node=node, state=state, failback=failback)]
+        cluster.ha_rules = [HaRule(rule="home", nodes=["pve3:2", "pve2:1"], resources=["vm:103"])]
+
+
+async def test_ha_gets_no_chance_to_fail_back_to_the_copy(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [three], [host]):
+        only_103(world)
+        await world.call("POST", f"{THREE}/snapshots")
+        await world.power_off(three)
+        three.replace_disk("nvme0n1", serial="NEWDISK1")
+        prefer_pve3(world, "disabled", failback=True)
+        await actions(world)
+        over = await order(world, 103, "replica")
+        assert (over["outcome"], guest(world, 103).status) == ("failed", "stopped")
+        assert "Failback" in over["detail"]
+        prefer_pve3(world, "disabled", failback=False)
+        assert (await order(world, 103, "start"))["outcome"] == "done"
+
+        prefer_pve3(world, "started", failback=True)
+        operation = await world.call("POST", f"{THREE}/replace", {"old_system_is_off": True}, expect=202)
+        over = await install(world, host, three, operation)
+        assert (over["outcome"], world.member_states().get("pve3")) == ("failed", None)
+        assert "Failback" in over["detail"]
+        prefer_pve3(world, "started", failback=False)
+        over = await world.until_over(await world.call("POST", f"{THREE}/rejoin", {}, expect=202))
+        assert over["outcome"] == "done"
+        await run(world, f"{THREE}/restart")
+        assert (world.cluster.read().ha_maintenance, guest(world, 103).node) == ([], "pve2")
