@@ -26,6 +26,7 @@ AS_IN_PROXMOX = (
     "update it after the renewal",
     "the renewal of the API token",
     "unused disks and snapshots",
+    "No common base snapshot",
     "in that snapshot may be erased",
 )
 NOT_PROSE = re.compile(r"\b(SELECT|INSERT|UPDATE|DELETE|JOIN)\b|\$\(|\.id = \?|^(host|cluster) \w+$")

@@ -256,7 +256,8 @@ class _Order:
             message = (
                 f"provd has disabled the replication of guest {vmid} ({', '.join(jobs)}), {why}. "
                 "A migration runs the job too, also one by HA. provd neither migrates the guest to that copy "
-                "nor erases it. When you no longer need it, enable the job in Proxmox VE."
+                "nor erases it. When you no longer need it, enable the job in Proxmox VE. If it then fails "
+                "with `No common base snapshot`, as after a restore, remove the job and create it again."
             )
             host_id = self.context.host_id
             await self.context.fleet.change(

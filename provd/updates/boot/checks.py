@@ -78,7 +78,10 @@ def _initrd(name: str, found: NextBoot) -> Iterator[Check]:
 
 
 def _get_module(found: NextBoot) -> str:
-    pin = f"To stay with the running kernel, run `proxmox-boot-tool kernel pin {found.running}`."
+    pin = (
+        f"To stay with the running kernel, run `proxmox-boot-tool kernel pin {found.running}` and "
+        "`proxmox-boot-tool refresh`."
+    )
     return (
         f"For a DKMS driver, install proxmox-headers-{found.kernel} and run "
         f"`dkms autoinstall -k {found.kernel}`. {pin if found.kernel != found.running else ''}"
@@ -137,7 +140,8 @@ def _partitions(name: str, found: NextBoot) -> Iterator[Check]:
     ]
     advice = (
         "Run `proxmox-boot-tool refresh`. The boot partition of a new disk needs its commands `format`, "
-        "which erases that partition, `init` and `clean`."
+        "which erases that partition, `init` and `clean`. If `proxmox-boot-tool status` names grub, as "
+        "with Secure Boot, use `init PARTITION grub`."
     )
     if Partition.SOUND in found.partitions.values():
         if faults:
