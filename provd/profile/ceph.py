@@ -145,6 +145,8 @@ async def services_on(run: Run, nodes: Collection[str]) -> Sequence[str]:
         by_kind = structure(json.loads(done.stdout), dict[str, dict[str, list[str]]])
     except (ValueError, AttributeError, BaseValidationError) as exc:
         raise ProfileFailed("Ceph did not list the services of its nodes") from exc
+    if not by_kind.get("mon"):
+        raise ProfileFailed("Ceph did not list its monitors")
     wanted = {name.lower() for name in nodes}
     return [
         f"{kind}.{name}"

@@ -33,7 +33,7 @@ zpool_import() {
 
 # One line for each pool that is not imported: its ID, whether a system had it imported, and its name.
 found_pools() {
-    zpool_import | awk '
+    printf '%s\n' "$offered" | awk '
         function flush() { if (id) print id, used, name; id = "" }
         $1 == "pool:" { flush(); name = $0; sub(/^ *pool: /, "", name); used = "exported" }
         $1 == "id:" { id = $2 }
@@ -41,9 +41,17 @@ found_pools() {
         END { flush() }'
 }
 
+# list_datasets POOL OPTION...: sets $datasets.
+list_datasets() {
+    top="$1"
+    shift
+    datasets=$(zfs list -rH "$@" "$top") || { fail "zfs could not list the datasets of $top"; return 1; }
+}
+
 # Loads the keys that are in files. Fails if there was none to load.
 unlock() {
     loaded=
+    list_datasets "$1" -t filesystem,volume -o name,keystatus,keylocation || return
     while IFS="$tab" read -r dataset status location; do
         case "$status $location" in
             "unavailable file://"*)
@@ -57,13 +65,14 @@ unlock() {
             unavailable*) [ "$2" != new ] || say "$dataset stays locked: run zfs load-key" ;;
         esac
     done <<END
-$(zfs list -rH -t filesystem,volume -o name,keystatus,keylocation "$1")
+$datasets
 END
     [ -n "$loaded" ]
 }
 
 # A copy of a root file system has mount points that would hide those of this system.
 mount_datasets() {
+    list_datasets "$1" -t filesystem -s mountpoint -o name,canmount,mounted,keystatus,mountpoint || return
     while IFS="$tab" read -r dataset canmount mounted status target; do
         case "$canmount $mounted $status $target" in *" unavailable "*) continue ;; "on no "*" /"*) ;; *) continue ;; esac
         if mountpoint -q "$r$target"; then
@@ -72,7 +81,7 @@ mount_datasets() {
             fail "$said"
         fi
     done <<END
-$(zfs list -rH -t filesystem -s mountpoint -o name,canmount,mounted,keystatus,mountpoint "$1")
+$datasets
 END
 }
 
@@ -100,9 +109,9 @@ import_pool() {
             *) false ;;
         esac || { fail "$said"; return; }
     fi
-    if [ "$knowledge" != listed ] && zfs list -rH -o canmount,mountpoint "$2" | grep -qx "on$tab/"; then
+    if [ "$knowledge" != listed ] && { ! list_datasets "$2" -o canmount,mountpoint || has_line "$datasets" "on$tab/"; }; then
         zpool export "$2" || fail "$2 was not exported again"
-        say "$2 is not imported: it has the root file system of another system"
+        ! has_line "$datasets" "on$tab/" || say "$2 is not imported: it has the root file system of another system"
         return
     fi
     imported=$(zpool list -H -o name)
@@ -120,7 +129,13 @@ done
 
 search=$(devices | sed 's/^/-d /')
 imported=$(zpool list -H -o name 2>/dev/null)
-found=$([ -z "$search" ] || found_pools 2>/dev/null)
+# Some releases of zpool also fail if they find nothing. A system without ZFS has nothing to find.
+if ! offered=$([ -z "$search" ] || zpool_import 2>&1) && ! has_line "$offered" "no pools available to import"; then
+    if [ -n "$listed" ] || { [ "$knowledge" != listed ] && [ -e "$r/sys/module/zfs" ]; }; then
+        fail "zpool could not search for pools: $offered"
+    fi
+fi
+found=$(found_pools)
 while read -r pool; do
     if [ -z "$pool" ]; then
         continue

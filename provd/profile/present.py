@@ -65,8 +65,9 @@ class Present:
 async def read_present(run: Run, options: HostOptions) -> Present:
     """Raises `ProfileFailed`."""
     separator = secrets.token_hex(16)
-    output = (await run(shell(restored.FUNCTIONS + _READ, separator))).stdout.split(f"{separator}\n")
-    if len(output) != 8:
+    done = await run(shell(restored.FUNCTIONS + _READ, separator))
+    output = done.stdout.split(f"{separator}\n")
+    if done.exit_status != 0 or len(output) != 8:
         raise ProfileFailed("the host did not report its settings")
     network, resolv, former_resolv, tunnelled, ntp, arguments, free, included = output
     renamed = restored.renamed(network, {card.name: card.new_name for card in await read_cards(run)})

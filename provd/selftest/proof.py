@@ -36,7 +36,7 @@ def parse_installed(done: Completed, layout: Layout | None) -> Installed:
     """Raises `ClusterFailed`."""
     found = named_facts(done)
     return Installed(
-        firmware=parse_firmware(found), data_digest=next(iter(found["data"]), None), layout=layout
+        firmware=parse_firmware(found), data_digest=next(filter(None, found["data"]), None), layout=layout
     )
 
 

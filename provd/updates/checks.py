@@ -44,6 +44,13 @@ def _repositories(name: str, found: Updates) -> Check:
                 f"first. If both work, correct the address of the repository. {REPOSITORIES}"
             )
         return impossible("repositories", f"A repository of {name} fails: {errors}.", advice=advice)
+    if found.other_releases and not found.codename:
+        return warning(
+            "repositories",
+            f"provd could not read which release of Debian {name} runs, so it cannot tell whether these "
+            f"repositories fit: {listed(found.other_releases)}.",
+            advice="Check VERSION_CODENAME in /etc/os-release.",
+        )
     if found.other_releases:
         return warning(
             "repositories",

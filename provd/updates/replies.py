@@ -109,7 +109,7 @@ def _bytes(pattern: str, text: str) -> int:
 
 def _other_releases(lines: Sequence[str], codename: str) -> list[str]:
     suites = (found for line in lines if (found := _SUITE.fullmatch(line)))
-    return sorted({one_line(f"{one[1]} ({one[2]})") for one in suites if codename not in ("", one[1])})
+    return sorted({one_line(f"{one[1]} ({one[2]})") for one in suites if codename != one[1]})
 
 
 def _space(lines: Sequence[str]) -> Iterator[Space]:

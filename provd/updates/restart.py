@@ -9,6 +9,7 @@ from attrs import frozen
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.roles import FUNCTIONS
 from provd.domain.cluster.quorum import NO_VOTES, RequiredVotes
+from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.scripts import Run
 from provd.updates.commands import HEAD, restart_command
@@ -54,6 +55,8 @@ class Restart:
 
     async def progress(self) -> Progress:
         found = await self._call("state")
+        if not any(found["boot"]):  # It would count as another boot.
+            raise ClusterFailed(f"{self.node} did not report the ID of its boot")
         return Progress(
             boot_id="".join(found["boot"]),
             has_begun=bool(found["begun"]),

@@ -79,3 +79,8 @@ def test_sanitize_waits_for_its_result(sanicap, final, lines):
 @pytest.mark.parametrize("method", ["sanitize_nvme", "format_nvme"])
 def test_a_drive_with_a_detached_namespace_does_not_erase_itself(method):
     assert output(f"{method} x check || echo no", sanicap="0x3", format="0", detached="yes") == "no"
+
+
+@pytest.mark.parametrize("method", ["sanitize_nvme", "format_nvme"])
+def test_an_empty_field_of_a_drive_is_not_zero(method):
+    assert output(f"{method} x check || echo no", sanicap="", format="") == "no"

@@ -71,6 +71,8 @@ async def test_finds_ceph_and_guests(node):
     assert await risks_of(node) == Risks(
         guests={101}, ceph_services={"osd"}, ceph_release="reef", ceph_enterprise=True
     )
+    node.program("apt-get", "exit 100")
+    assert (await risks_of(node)).ceph_enterprise is None
 
 
 def asked_ceph(**answer):
@@ -97,6 +99,8 @@ def with_ceph(**changes):
         ("ceph redundancy", asked_ceph(objection="EBUSY"), Result.BLOCKED),
         ("ceph redundancy", asked_ceph(problems=("1 osds down",)), Result.WARNING),
         ("ceph packages", with_ceph(), Result.OK),
+        ("ceph packages", with_ceph(ceph_enterprise=None), Result.UNKNOWN),
+        ("ceph packages", evolve(with_ceph(ceph_enterprise=None), profile=SUBSCRIBED), Result.OK),
         ("ceph packages", with_ceph(ceph_release="reef"), "final"),
         ("ceph packages", evolve(with_ceph(ceph_release="reef"), image="8.4-1"), Result.OK),
         ("ceph packages", evolve(with_ceph(), image="10.0-1"), Result.UNKNOWN),

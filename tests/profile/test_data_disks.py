@@ -191,3 +191,22 @@ nas:/media /mnt/media nfs defaults 0 0
 LABEL=media /srv/media xfs defaults 0 2
 """
     assert [one.target for one in mounts_in(text)] == ["/mnt/media", "/srv/media"]
+
+
+@pytest.mark.parametrize("columns", ["canmount,mountpoint", "keylocation", "mounted"])
+async def test_a_failed_list_of_datasets_is_no_empty_pool(host, columns):
+    """A pool that may have a root file system does not stay imported."""
+    put_pools(host, "tank pve3")
+    host.program("zfs", f'case "$*" in *{columns}*) exit 1;; esac')
+    with pytest.raises(ProfileFailed, match="datasets of tank"):
+        await import_data_disks(host.run, ())
+    assert imported(host) == ([] if columns == "canmount,mountpoint" else [1])
+
+
+async def test_a_failed_search_is_no_missing_disk(host):
+    host.program("zpool", "echo 'The ZFS modules are not loaded.' >&2; exit 1")
+    assert await import_data_disks(host.run, ()) == ""
+    with pytest.raises(ProfileFailed, match="not loaded"):
+        await import_data_disks(host.run, (), {"tank"})
+    host.program("zpool", "echo 'no pools available to import' >&2; exit 1")
+    assert "were not found" in await import_data_disks(host.run, (), {"tank"})

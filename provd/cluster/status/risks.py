@@ -47,7 +47,7 @@ if runs_ceph; then
     for kind in $(ceph_services); do say ceph "$kind"; done
     version="$(ceph --version)" || exit
     say version "$version"
-    apt-get indextargets --no-release-info --format "repository$tab\$(SITE)" | sort -u
+    { apt-get indextargets --no-release-info --format "repository$tab\$(SITE)" || say apt_failed; } | sort -u
 fi
 say end
 """
@@ -66,8 +66,8 @@ class Risks:
     ceph_services: frozenset[str] = frozenset()
     """`osd`, `mon`, `mgr` and `mds`."""
     ceph_release: str = ""
-    ceph_enterprise: bool = False
-    """It gets Ceph only from the repository that needs a subscription."""
+    ceph_enterprise: bool | None = False
+    """It gets Ceph only from the repository that needs a subscription. None: apt did not tell."""
 
 
 def risks_command(node: str) -> str:
@@ -84,12 +84,13 @@ def parse_risks(done: Completed) -> Risks:
         raise ClusterFailed(one_line(done.stderr.strip()) or "its reply is incomplete")
     release = re.search(r"\) ([a-z]+) ", "".join(found["version"]))
     repositories = [site for site in found["repository"] if "/ceph-" in site]
+    is_enterprise = bool(repositories) and all("//enterprise." in site for site in repositories)
     return Risks(
         guests=frozenset(int(vmid) for vmid in found["guest"] if vmid.isdecimal()),
         keys=_lost_keys(found["key"], "".join(found["root"])),
         ceph_services=frozenset(found["ceph"]),
         ceph_release=release[1] if release is not None else "",
-        ceph_enterprise=bool(repositories) and all("//enterprise." in site for site in repositories),
+        ceph_enterprise=None if found["apt_failed"] else is_enterprise,
     )
 
 

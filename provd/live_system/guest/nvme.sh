@@ -3,7 +3,7 @@
 
 # nvme_field COMMAND NAME FIELD
 nvme_field() {
-    nvme "$1" "/dev/$2" 2>/dev/null | awk -v field="$3" '$1 == field { print $3; found = 1 } END { exit !found }'
+    nvme "$1" "/dev/$2" 2>/dev/null | awk -v field="$3" '$1 == field && NF > 2 { print $3; found = 1 } END { exit !found }'
 }
 
 # Both methods can erase all namespaces at once, also detached ones and those that must be kept.

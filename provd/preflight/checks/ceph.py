@@ -59,6 +59,13 @@ def packages(facts: Facts) -> Check | None:
             f"{facts.name} runs Ceph {release}, but Proxmox VE {facts.image} offers only {listed(offered)}.",
             advice="Upgrade Ceph first, or install the release of Proxmox VE that the node has now.",
         )
+    if profile.repositories is None and facts.risks.ceph_enterprise is None:
+        return unknown(
+            name,
+            f"provd could not read from which repository {facts.name} gets Ceph.",
+            advice="Correct the errors of `apt-get indextargets` on it, or set `repositories` in its "
+            "profile.",
+        )
     return ok(name, f"Proxmox VE {facts.image} offers Ceph {release}.")
 
 

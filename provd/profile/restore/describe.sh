@@ -93,7 +93,9 @@ case "$1" in running | restored)
         echo corosync >>"$d/unread"
     timeout 40 pvesm status >"$d/storages" || echo storages >>"$d/unread"
     systemctl list-units --plain --no-legend --state=active --type=service,timer >"$d/units" || echo units >>"$d/unread"
-    systemctl list-unit-files --no-legend --state=disabled --type=service,timer,socket >"$d/disabled"
+    # It also ends with status 1 if no unit is disabled, but then says nothing.
+    systemctl list-unit-files --no-legend --state=disabled --type=service,timer,socket >"$d/disabled" 2>"$d/../error" ||
+        { [ $? = 1 ] && [ ! -s "$d/../error" ]; } || echo disabled-units >>"$d/unread"
     ;;
 esac
 

@@ -30,3 +30,9 @@ async def test_empty_fields_of_packages_and_mounts(old):
     found = await read_settings(old.run)
     assert mounted(found) == {"/a": "", "/b": "/dev/sdb"}
     assert (installed(found)["nut"].version, installed(found)["nut"].needs) == ("1", {"udev"})
+
+
+@pytest.mark.parametrize(("body", "is_unread"), [("exit 1", False), ("echo Failed >&2; exit 1", True)])
+async def test_a_failed_list_of_disabled_units_differs_from_an_empty_one(old, body, is_unread):
+    old.program("systemctl", body)
+    assert ("disabled-units" in (await read_settings(old.run)).names("unread")) is is_unread
