@@ -15,6 +15,7 @@ from provd.domain.operations import Guests
 from provd.domain.text.wording import counted, listed
 
 MOVE_FIRST = "Select “Migrate its guests” (`--migrate-guests`)."
+MOVE_BY_HAND = "Migrate them to other nodes first, or run `provd cluster connect` so that provd can."
 ALLOW_RESTART = (
     "Select “Guests that cannot migrate live may restart” (`--restart-guests`): provd shuts them down "
     "cleanly, migrates them and starts them. Or migrate them yourself first."
@@ -23,7 +24,7 @@ SHUT_DOWN = (
     "To turn them off meanwhile, select “Guests that cannot migrate at all may be shut down” "
     "(`--shut-down-guests`). provd starts them again."
 )
-NO_TARGET = "Start another node, or end its HA maintenance."
+NO_TARGET = "Start another node, or end its HA maintenance. Replace a node that is dead."
 UNTIE = (
     "Shut down a guest that only needs a PCI or USB device. For the others, remove the cause as in "
     "`provd manual guests`, and check again."
@@ -115,12 +116,12 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
         check = blocked("guests", message, evidence, advice)
     elif absence.purpose is Purpose.REBUILD and not absence.is_due:
         count, running = counted(left, "guest"), sum(one.status == "running" for one in left)
-        can_move = facts.credentials.ssh_key and facts.targets
+        advice = MOVE_FIRST if facts.credentials.ssh_key else MOVE_BY_HAND
         check = blocked(
             "guests",
             f"{count} would be lost with the local disks, {running} of them running: {names}.",
             evidence,
-            MOVE_FIRST if can_move else "Migrate them to other nodes first." if facts.targets else NO_TARGET,
+            advice if facts.targets else NO_TARGET,
         )
     elif not facts.is_online:
         advice = "Start it, so that its guests can migrate."
@@ -129,9 +130,8 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
         check = blocked("guests", f"{name} is offline and has guests: {names}.", evidence, advice)
     else:
         state = "is in maintenance, but has" if facts.in_maintenance else "has"
-        check = blocked(
-            "guests", f"{name} {state} guests: {names}.", evidence, "Migrate them to other nodes."
-        )
+        advice = "Migrate them to other nodes." if facts.credentials.ssh_key else MOVE_BY_HAND
+        check = blocked("guests", f"{name} {state} guests: {names}.", evidence, advice)
     return evolve(check, guests=tuple(left))
 
 

@@ -12,7 +12,6 @@ from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.quorum import Quorum, quorum_without
 from provd.domain.text.wording import listed
 
-WAIT_UNTIL_QUORATE = "Bring nodes back until `pvecm status` says Quorate: Yes."
 NO_QUORUM = "fencing"
 """The name of the check that a restart only has if it costs the quorum."""
 MORE_VOTES = "Add a vote: another node or a QDevice."
@@ -92,8 +91,13 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
                 votes,
             )
         case Quorum.NONE:
-            offline = listed(rest.offline)
-            advice = f"Bring {offline} back. " * bool(offline) + WAIT_UNTIL_QUORATE
+            advice = regain_quorum(cluster)
+            is_pair = len(rest.nodes) == 1 and not cluster.qdevice_votes
+            if absence.purpose is Purpose.REMOVAL and is_pair and not facts.is_online:
+                advice += (
+                    f" To remove {name} anyway, switch it off for good, and run {_lower_expected(rest)} on "
+                    f"{rest.nodes[0].name}: HA may then start its guests there."
+                )
             return impossible("quorum", "The cluster has no quorum.", votes, advice)
         case Quorum.LAST_MEMBER if absence.purpose is Purpose.REBUILD:
             return impossible(
@@ -106,6 +110,12 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
     return impossible(
         "quorum", f"The cluster would lose its quorum while {name} is away: {why}.", votes, advice
     )
+
+
+def regain_quorum(cluster: Cluster) -> str:
+    missing = listed([*cluster.offline, *([] if cluster.qdevice_online else ["the QDevice"])])
+    advice = f"Bring {missing or 'nodes'} back until `pvecm status` says Quorate: Yes."
+    return f"{advice} Replace a node that is dead." if cluster.offline else advice
 
 
 def reinstall_only_node(name: str) -> str:
@@ -168,7 +178,8 @@ def _corosync_objects(facts: AbsenceFacts, cluster: Cluster, absent: Collection[
 
 def _loss(found: Quorum, absence: Absence, facts: AbsenceFacts, rest: Cluster) -> tuple[str, str]:
     """The reason and the advice."""
-    if found is Quorum.IN_MAINTENANCE:
+    could_restart = found is Quorum.VOTE_EXPECTED and absence.purpose is Purpose.RESTART
+    if found is Quorum.IN_MAINTENANCE or (could_restart and facts.others_off):
         return in_maintenance(facts.others_off)
     if found is Quorum.MEMBERS_OFFLINE:
         return (

@@ -16,6 +16,14 @@ def jobs_of(facts: AbsenceFacts) -> list[ReplicationJob]:
     return [job for job in survey.replication or () if job.involves(facts.name)] if survey else []
 
 
+def deletion(jobs: list[ReplicationJob]) -> str:
+    """The command that removes them, and what it costs."""
+    text = "`pvesr delete JOBID`, which also deletes their replicas."
+    if disabled := listed([job.id for job in jobs if job.disabled]):
+        text += f" The replica of a disabled job ({disabled}) can have newer data, so save what you need."
+    return text
+
+
 def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
     survey, cluster, name = facts.member_survey, facts.cluster, facts.name
     if survey is None or cluster is None or facts.is_only_struck_out(absence):
@@ -44,7 +52,7 @@ def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
         return evolve(blocked(NAME, message, evidence, advice), guests=guests)
     if absence.purpose is Purpose.REMOVAL and facts.is_online:
         # Proxmox VE can only remove a replica while its node is online.
-        advice = "Remove them first with `pvesr delete JOBID`, which also deletes their replicas."
+        advice = f"Remove them first with {deletion(jobs)}"
         return blocked(NAME, f"{name} has the replication jobs {names}.", evidence, advice)
     if absence.purpose is Purpose.REBUILD and (removing := [job.id for job in jobs if job.removing]):
         message = f"These replication jobs are being removed: {listed(removing)}."

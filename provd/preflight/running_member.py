@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 from provd.absence import conditions
 from provd.absence.facts import Absence, Purpose
 from provd.absence.guest_plan import plan_guests
-from provd.absence.quorum import unread_maintenance
+from provd.absence.quorum import regain_quorum, unread_maintenance
 from provd.domain.checks import Check, impossible, ok, unknown, warning
 from provd.domain.cluster.updates import Outlook, Updates
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -193,9 +193,11 @@ def _running_member(facts: Facts) -> Check:
         advice = "Run `provd cluster connect`."
         return impossible("member", "provd has no SSH key for the cluster.", advice=advice)
     if not facts.member.online:
-        return impossible("member", f"{name} is offline.", advice="Start it, and check again.")
+        return impossible(
+            "member", f"{name} is offline.", advice="Start it, and check again. If it is dead, replace it."
+        )
     if not facts.cluster.quorate:
-        return impossible("member", "The cluster has no quorum.", advice="Bring its nodes back.")
+        return impossible("member", "The cluster has no quorum.", advice=regain_quorum(facts.cluster))
     return ok("member", f"{name} is an online node of the cluster.")
 
 

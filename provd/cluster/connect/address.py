@@ -60,4 +60,6 @@ async def read_fingerprint(address: IPAddress, port: int) -> str:
             return exc.actual
         except ClusterFailed as exc:
             problem = str(exc)
-    raise Invalid(f"{problem}. Check the address, and that the node is running", "address")
+    raise Invalid(
+        f"{problem}. Check the address and that the node is running, or name another node", "address"
+    )

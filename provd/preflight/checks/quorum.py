@@ -1,6 +1,6 @@
 """Whether the cluster keeps its quorum while a host joins."""
 
-from provd.absence.quorum import WAIT_UNTIL_QUORATE, after_others, in_maintenance
+from provd.absence.quorum import after_others, in_maintenance, regain_quorum
 from provd.domain.checks import Check, impossible, ok, warning
 from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer
 from provd.preflight.facts import Facts, listed
@@ -30,7 +30,7 @@ def joining(facts: Facts) -> Check | None:
         case Quorum.BUSY:
             return warning("joining", f"{name} {after_others(facts, 'join')}", votes)
         case Quorum.NONE:
-            return impossible("joining", "The cluster has no quorum.", votes, WAIT_UNTIL_QUORATE)
+            return impossible("joining", "The cluster has no quorum.", votes, regain_quorum(cluster))
         case Quorum.IN_MAINTENANCE:
             why, advice = in_maintenance(facts.others_off)
             return impossible(

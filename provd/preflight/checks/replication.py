@@ -1,7 +1,7 @@
 """Whether provd can suspend the replication from and to a member for its rebuild."""
 
 from provd.absence import set_aside
-from provd.absence.replication import jobs_of
+from provd.absence.replication import deletion, jobs_of
 from provd.domain.checks import Check, blocked, ok
 from provd.domain.cluster.untested import Untested
 from provd.preflight.facts import Facts, listed
@@ -19,8 +19,7 @@ def replication(facts: Facts) -> Check | None:
             "replication",
             f"provd needs its SSH key to suspend the replication jobs of {facts.name}.",
             evidence,
-            "Run `provd cluster connect`, or remove the jobs first with `pvesr delete JOBID`, "
-            "which also deletes their replicas.",
+            f"Run `provd cluster connect`, or remove the jobs first with {deletion(jobs)}",
         )
     guests = listed([str(vmid) for vmid in sorted({job.guest for job in jobs})])
     return facts.untested(
