@@ -19,7 +19,7 @@ from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.recognition import MemberMachine
 from provd.domain.cluster.revival import Revival
-from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed
+from provd.domain.errors import CannotInstall, ClusterFailed, JoinFailed, ProfileFailed, ProvdError
 from provd.domain.hosts import IPAddress
 from provd.domain.lifecycle import ANSWERED
 from provd.domain.text.untrusted_json import one_line
@@ -37,6 +37,7 @@ from provd.store import hosts, leftovers
 from provd.store.cluster import members, snapshots
 from provd.store.cluster.members import RememberedMember
 from provd.store.host_changes import Change
+from provd.system.polling import Pauses
 from provd.system.ssh import Session
 
 SOURCE = "run/provd-cluster-files"
@@ -65,30 +66,42 @@ def while_old_system_is_off(step: Step) -> Step:
     async def do(context: Context) -> str | None:
         if context.revival is None:
             return await step.do(context)
-        runs = partial(context.services.old_machines.members.is_running, MemberMachine(name=context.node))
-
-        async def watch(scope: trio.CancelScope) -> None:
-            while not await runs():  # noqa: ASYNC110  # Nothing signals its start.
-                await trio.sleep(WATCH_SECONDS)
-            scope.cancel(reason="the old system answers")
-
-        try:
-            async with trio.open_nursery() as nursery:
-                nursery.start_soon(watch, nursery.cancel_scope)
-                result = await step.do(context)
-                nursery.cancel_scope.cancel(reason="the step is done")
-                return result
-        except ExceptionGroup as group:
-            # With one address for both, the login can meet the old system before the watch does.
-            if not await runs():
-                raise group.exceptions[0] from None
-        advice = ["Switch it off, and replace the host again."]
-        if context.host.state not in ANSWERED:
-            advice.append("To keep it instead, mark the host as ready.")
-        cause = f"The old system of {context.node} runs again, at the address that the new one gets."
-        raise CannotInstall(cause, advice=advice)
+        is_over, detail, failure = False, None, None
+        async with trio.open_nursery() as nursery:
+            nursery.start_soon(_until_old_system_runs, context, nursery.cancel_scope)
+            try:
+                detail = await step.do(context)
+            except ProvdError as exc:
+                failure = exc
+            is_over = True
+            nursery.cancel_scope.cancel(reason="the step is over")
+        # With one address for both, the login can meet the old system before the watch does.
+        if not is_over or (failure is not None and await _old_system_runs(context)):
+            raise _has_returned(context)
+        if failure is not None:
+            raise failure
+        return detail
 
     return evolve(step, do=do)
+
+
+async def _old_system_runs(context: Context) -> bool:
+    return await context.services.old_machines.members.is_running(MemberMachine(name=context.node))
+
+
+async def _until_old_system_runs(context: Context, scope: trio.CancelScope) -> None:
+    pauses = Pauses(WATCH_SECONDS)
+    while not await _old_system_runs(context):
+        await pauses.wait()
+    scope.cancel(reason="the old system answers")
+
+
+def _has_returned(context: Context) -> CannotInstall:
+    advice = ["Switch it off, and replace the host again."]
+    if context.host.state not in ANSWERED:
+        advice.append("To keep it instead, mark the host as ready.")
+    cause = f"The old system of {context.node} runs again, at the address that the new one gets."
+    return CannotInstall(cause, advice=advice)
 
 
 @frozen
