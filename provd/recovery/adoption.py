@@ -31,7 +31,7 @@ from provd.store.recovery import recovery, takeover
 from provd.system.keys import STATE_FILE_NAME, KeyPair, Seal
 
 PAUSED = "provd was recovered from a copy"
-OF_THE_MACHINE = (*keys.NETWORK_BOOT, keys.PUBLIC_URL, "server.allowed_hosts")
+OF_THE_MACHINE = (*keys.NETWORK_BOOT, keys.PUBLIC_URL, "server.allowed_hosts", "proxmox.own_guest")
 """These settings stay as they are on this machine."""
 
 
