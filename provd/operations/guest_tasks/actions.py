@@ -140,7 +140,8 @@ class _Order:
         await self._disable_in_ha(look)
         # A system disk survives if only the power supply has died.
         if any(one.place is not Place.ABSENT for one in guest.volumes if one.key in replica.holds):
-            await self._disable_replication(look, f"so that it does not overwrite newer data on {guest.node}")
+            why = f"so that it does not overwrite newer data on {self.context.node}"
+            await self._disable_replication(look, why)
         await self._require_free(look)
         await self._set_came_without(guest.replica_lacks)
         done = await self._ask(replica.node, commands.take_over_command(look.stored, guest.replica_lacks))

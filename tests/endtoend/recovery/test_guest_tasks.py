@@ -3,6 +3,8 @@
 import time
 from contextlib import asynccontextmanager
 
+import pytest
+
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
@@ -210,7 +212,8 @@ async def test_a_half_restored_guest_does_not_start(tmp_path):
         assert (await order(world, 102, "restore", start=True, without=["mp0"]))["outcome"] == "done"
 
 
-async def test_replication_does_not_overwrite_a_system_disk_that_may_have_survived(tmp_path):
+@pytest.mark.parametrize("configured_on", ["pve3", "pve1"])
+async def test_replication_does_not_overwrite_a_system_disk_that_may_have_survived(tmp_path, configured_on):
     async with cluster_with(tmp_path, 3, members=2) as (world, [machine], _):
         findmnt = machine.root / "usr/local/bin/findmnt"
         head, _, rest = findmnt.read_text().partition("\n")
@@ -229,5 +232,10 @@ async def test_replication_does_not_overwrite_a_system_disk_that_may_have_surviv
         await world.power_off(machine)
         [task] = (await world.call("POST", f"{PATH}/check"))["guests"]
         assert "old system disk" in task["message"]
+        if configured_on != "pve3":
+            with world.cluster.edit() as state:  # HA also recovers a guest on a node without its disks.
+                state.guests[0].node, state.guests[0].lost = configured_on, ["local-zfs:vm-103-disk-0"]
         assert (await order(world, 103, "replica"))["outcome"] == "done"
         assert world.cluster.read().replication[0].disable
+        [left] = (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]
+        assert "newer data on pve3" in left["message"]
