@@ -23,7 +23,8 @@ def unpin_if_restored(db: Db, host_id: HostId) -> None:
 def dismiss(change: Change, host_id: HostId, step: str, by: str) -> None:
     """An operator has resolved a leftover, or accepts it. Raises `Conflict` and `NotFound`."""
     host = hosts.get(change.db, host_id)
-    if (busy := operations.busy(change.db, host)) is not None:
+    # An operation can wait for the owner to give up a copy that is set aside.
+    if (busy := operations.busy(change.db, host)) is not None and not leftovers.is_set_aside(step):
         raise Conflict(busy)
     found = {one.step: one.message for one in leftovers.of(change.db, host_id)}
     if step not in found:

@@ -132,6 +132,10 @@ def set_aside_step(vmid: int) -> str:
     return f"{_SET_ASIDE}{vmid}"
 
 
+def is_set_aside(step: str) -> bool:
+    return step.startswith(_SET_ASIDE)
+
+
 def set_aside(db: Db, host_id: HostId, vmid: int, disabled: Iterable[str], message: str) -> None:
     """These jobs stay disabled, even if provd had only suspended them."""
     put(db, host_id, set_aside_step(vmid), message)

@@ -3,6 +3,7 @@
 import pytest
 from attrs import evolve
 
+from provd.domain.disks.contents import may_have_zfs
 from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskList, DiskSelection
@@ -52,3 +53,16 @@ def test_the_answer_file_waits_for_each_obstacle_to_be_decided_and_erased():
     with pytest.raises(UnclearDisk, match="has not erased"):
         disk_selector(selection)
     assert disk_selector(selection.after_list(DiskList((TANK, evolve(old[0], contents=()), old[1]), "boot")))
+
+
+def test_an_answer_adds_only_the_disks_that_were_not_planned():
+    old = [Disk(device=f"/dev/sd{x}", serial=f"OLD0{x}", contents=("ZFS pool rpool",)) for x in "bc"]
+    shown = {"chosen": (TANK,), "chosen_from": DiskList((TANK,), "boot")}
+    before = inspected("TANK01", TANK, *old, system=NewSystem(volume="ZFS pool rpool"), **shown)
+    assert before.decided(["TANK01"], erase_too=["OLD0b"], keep=["OLD0c"]).added_to(before) == old[:1]
+    assert before.decided(["OLD0c"]).added_to(before) == old[1:]
+
+
+def test_a_pool_can_be_on_a_disk_that_provd_cannot_read():
+    assert all(map(may_have_zfs, [None, ("vfat", "ZFS pool tank"), ("encrypted data",), ("unknown data",)]))
+    assert not any(map(may_have_zfs, [(), ("volume group pve", "ext4")]))

@@ -18,3 +18,9 @@ def content(kind: str, label: str) -> str:
     if kind == "LVM2_member" and label.startswith("ceph-"):
         return CEPH
     return f"{KINDS.get(kind, kind)} {label}".strip()
+
+
+def may_have_zfs(contents: tuple[str, ...] | None) -> bool:
+    """None: they are unknown."""
+    kinds = tuple(KINDS[kind] for kind in ("zfs_member", "crypto_LUKS", "unknown"))
+    return contents is None or any(one.startswith(kinds) for one in contents)

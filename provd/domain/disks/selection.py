@@ -296,6 +296,11 @@ class DiskSelection:
             )
         return after._with_obstacles_decided(erase_too, keep)
 
+    def added_to(self, before: "DiskSelection") -> list[Disk]:
+        """The disks that an operator's answer has added to those that are erased."""
+        earlier = self.latest.find_all((*before.chosen, *before.erase_too), before.chosen_from)
+        return [one for one in (*self.chosen, *self.erase_too) if one not in earlier]
+
     def _with_obstacles_decided(self, erase_too: Sequence[str], keep: Sequence[str]) -> "DiskSelection":
         undecided = {self.latest.key(one.disk): one.disk for one in self.obstacles}
 

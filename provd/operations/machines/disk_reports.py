@@ -12,6 +12,7 @@ import trio
 from attrs import Factory, evolve, frozen
 
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.disks.contents import may_have_zfs
 from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.names import family
 from provd.domain.disks.selection import DECISION_SECONDS, DiskList, DiskSelection
@@ -24,7 +25,7 @@ from provd.installer.disk_setup import serial_filter
 from provd.installer.reports import UdevInfo, parse_live_info
 from provd.operations.machines.active_host import ActiveHost
 from provd.progress.deadlines import HostDeadlines
-from provd.store import hosts, operations
+from provd.store import hosts, leftovers, operations
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import disk_selections, hardware, identities
@@ -134,8 +135,16 @@ class DiskReports:
         if hostname != operation.hostname:
             raise Invalid(f"must be the name of the host, {operation.hostname}", "hostname")
         active = ActiveHost(self.fleet.host(operation.host_id), operation)
+        set_aside = self.fleet.store.read(leftovers.guests_set_aside)
+        vmids = sorted(vmid for name, vmid in set_aside if name == active.host.hostname)
+
+        def decide(before: DiskSelection) -> DiskSelection:
+            after = before.decided(keys, erase_too, keep)
+            _require_copies_kept(active.host, vmids, after.added_to(before))
+            return after
+
         try:
-            await self._update(active, lambda before: before.decided(keys, erase_too, keep), by=by)
+            await self._update(active, decide, by=by)
         except MachineRefused as exc:
             raise Conflict(str(exc)) from exc
 
@@ -188,6 +197,16 @@ def wrong_disks(selection: DiskSelection, reported: tuple[Disk, ...]) -> CannotI
         f"The installer reports that it has erased {used}, but the rebuild had selected {wanted}.",
         advice=["Check the data on the disks before you write anything to them. Then rebuild the host."],
     )
+
+
+def _require_copies_kept(host: Host, vmids: Sequence[int], erased: Sequence[Disk]) -> None:
+    """`vmids` are the guests whose copies are set aside. The checks have not seen these disks."""
+    if vmids and (disks := [one for one in erased if may_have_zfs(one.contents)]):
+        raise Conflict(
+            f"the copy of guest {vmids[0]} that is set aside may be on {_listed(disks)}. It can have newer "
+            "data. Keep that disk, or give the copy up for good with "
+            f"`provd host unfinished {host.hostname} --dismiss {leftovers.set_aside_step(vmids[0])}`"
+        )
 
 
 def _ask(active: ActiveHost, selection: DiskSelection) -> str:

@@ -6,8 +6,11 @@ import shlex
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.state import HaResource, HaRule, Task
+from deploy.lab.machine.data_disks import Kind, read_data, write_data
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from endtoend.cluster.test_members import cluster_with
+from endtoend.command import provd
+from endtoend.rebuild.test_disks import select
 from endtoend.recovery.faulty_programs import held
 from endtoend.recovery.test_guest_tasks import actions, add_guests, guest, order
 from endtoend.recovery.test_last_node import install
@@ -139,3 +142,25 @@ async def test_ha_gets_no_chance_to_fail_back_to_the_copy(tmp_path):
         assert over["outcome"] == "done"
         await run(world, f"{THREE}/restart")
         assert (world.cluster.read().ha_maintenance, guest(world, 103).node) == ([], "pve2")
+
+
+async def test_an_answer_about_disks_does_not_erase_a_pool_that_may_have_the_copy(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [three], [host]):
+        only_103(world)
+        await world.call("POST", f"{THREE}/snapshots")
+        await world.power_off(three)
+        three.replace_disk("nvme0n1", serial="USEDDISK")
+        data = write_data(three, "nvme0n1", Kind.ZFS, "tank")
+        await actions(world)
+        assert (await order(world, 103, "replica"))["outcome"] == "done"
+        operation = await world.call("POST", f"{THREE}/replace", {"old_system_is_off": True}, expect=202)
+        await world.until(host, "pxe_ready")
+        world.power_on(three)
+        await world.reported(operation, Event.DISKS_UNDECIDED)
+        refusal = await select(world, operation, "USEDDISK", expect=409)
+        assert read_data(three, "nvme0n1") == data
+
+        words = shlex.split(re.search(r"`provd (.*?)`", refusal["detail"])[1])
+        assert (await provd(*words, config=world.lab.configuration)).status == 0
+        await select(world, operation, "USEDDISK")
+        assert (await world.until_over(operation))["outcome"] == "done"
