@@ -74,8 +74,9 @@ def security_checks(config: Config) -> Iterator[Check]:
     yield warning(
         "Cluster nodes",
         "A host that joins the cluster is root on all its nodes, as with every Proxmox VE cluster.",
-        advice="If a host or its disk is stolen, replace /etc/corosync/authkey on all nodes. Stop HA first: "
-        "nodes with different keys lose their quorum, and HA resets them.",
+        advice="If a host or its disk is stolen, replace /etc/corosync/authkey on all nodes. Nodes with "
+        "different keys lose their quorum, and HA resets them. So first stop pve-ha-lrm on all nodes, then "
+        "pve-ha-crm, and start both afterwards.",
     )
 
 
