@@ -15,7 +15,7 @@ from timeouts import TIMEOUT
 SIZE = "0.0625"
 """Of a new disk, in GiB."""
 
-_DATA = 'file="$(pvesm path "$1")" && [ -e "$file" ] || exit; [ ! -d "$file" ] || file="$file/data"\n'
+_DATA = 'file="$1"; [ -e "$file" ] || exit; [ ! -d "$file" ] || file="$file/data"\n'
 
 
 async def until(is_there, seconds=TIMEOUT):
@@ -76,12 +76,20 @@ class Scratch:
 
     async def write(self, node, volid, text):
         """To the start of a disk, or to a file in a subvolume."""
-        await node.output(shell(f'{_DATA}printf %-32s "$2" | dd of="$file" conv=notrunc,fsync', volid, text))
+        script = f'{_DATA}printf %-32s "$2" | dd of="$file" conv=notrunc,fsync'
+        await node.output(shell(script, await self._path(node, volid), text))
 
     async def read(self, node, volid):
         """None: the node does not have the volume."""
-        done = await node.run(shell(f'{_DATA}head -c 32 "$file" | tr -d "\\0"', volid))
-        return None if done.exit_status else done.stdout.strip()
+        path = await self._path(node, volid)
+        return path and await node.output(shell(f'{_DATA}head -c 32 "$file" | tr -d "\\0"', path))
+
+    async def _path(self, node, volid):
+        """The API answers much sooner than `pvesm path`."""
+        content = f"/nodes/{node.name}/storage/{volid.partition(':')[0]}/content"
+        if all(row["volid"] != volid for row in await self.pve.api.get(content)):
+            return None
+        return (await self.pve.api.get(f"{content}/{volid}"))["path"]
 
 
 @asynccontextmanager

@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 from typing import Any
 
-from deploy.lab.cluster import volumes
+from deploy.lab.cluster import contents, volume_files, volumes
 from deploy.lab.cluster.request import Request
 from deploy.lab.cluster.tickets import ROOT
 from deploy.lab.cluster.versions import installed
@@ -87,6 +87,11 @@ def content(request: Request) -> Any:
     for storage in (one for one in request.state.storages if one.storage == name):
         rows += volumes.content(request.state, node, storage)
     return [row for row in rows if request.parameters.get("content", row["content"]) == row["content"]]
+
+
+def volume(request: Request) -> Any:
+    key = contents.key_of(request.state, request.arguments["node"], request.arguments["volid"])
+    return {"path": str(volume_files.expose(request.view.cluster.volumes, request.state, key))}
 
 
 def default_mac(nodeid: int) -> str:

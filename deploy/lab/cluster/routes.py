@@ -71,6 +71,7 @@ ROUTES = (
     route("GET", f"{NODE}/time", "Sys.Audit", api_node.time),
     route("GET", f"{NODE}/report", "Sys.Audit", api_node.report),
     route("GET", f"{NODE}/storage/{{storage}}/content", "Datastore.Audit", api_node.content),
+    route("GET", f"{NODE}/storage/{{storage}}/content/(?P<volid>.+)", "root", api_node.volume),
     route("POST", f"{NODE}/termproxy", "Sys.Console", web_shell.termproxy),
     route("GET", f"{NODE}/vncwebsocket", "Sys.Console", web_shell.vncwebsocket),
     route("GET", f"{NODE}/certificates/info", "any", api_status.certificate_info),
