@@ -19,8 +19,10 @@ FILES = (
     "profile/restore/test_property.py",
     "test_install.py",
     "updates/boot/test_trial.py",
+    "web/test_fuzz.py",
+    "web/test_openapi.py",
 )
-"""Their tests start SSH servers, or scripts with hundreds of processes."""
+"""Their tests start SSH servers, run scripts with hundreds of processes, or send thousands of requests."""
 FIXTURES = {"sshd"}
 """They skip their tests without a program of the system."""
 ONE_REBUILD = "tests/endtoend/rebuild/test_rebuild.py::test_a_machine_becomes_a_member"
