@@ -278,6 +278,7 @@ async def test_maintenance(three: Members) -> None:
     shown = (await three.ssh("pve2", "ha-manager status")).out
     assert "\nlrm pve3 (maintenance mode, " in shown
     await eventually(lambda: three.cluster.read().ha_resources[0].node == "pve1")
+    assert (await three.ssh("pve3", "qm set 101 --onboot 1")).status == 0
     assert [guest.node for guest in three.cluster.read().guests] == ["pve1", "pve3"]
     assert "\nservice vm:100 (pve1, started)\n" in (await three.ssh("pve2", "ha-manager status")).out
     assert (await three.ssh("pve1", "ha-manager crm-command node-maintenance disable pve3")).status == 0

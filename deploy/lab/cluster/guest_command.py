@@ -31,7 +31,9 @@ def split(words: list[str]) -> tuple[list[str], dict[str, str]]:
 def changing(machine: Machine) -> Iterator[ClusterState]:
     """`Cluster.edit` for a program that changes volumes or the configuration of a guest."""
     with cluster_of(machine).edit() as state:
-        guest_files.follow(state, machine.pve / "nodes")  # A standalone machine has its own files.
+        # A standalone machine has its own files. The cluster's files do not show the due moves of HA yet.
+        if not machine.sees_cluster:
+            guest_files.follow(state, machine.pve / "nodes")
         yield state
         contents.describe(state)
 
