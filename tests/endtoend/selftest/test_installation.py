@@ -12,6 +12,7 @@ from endtoend.inventory import TYPE_ID, new_inventory, use_inventory
 from endtoend.selftest.bench import MIRROR
 from provd.config.provisioning import Unknown
 from provd.domain.hosts import Mac
+from provd.domain.installation.selftest import DATA_BYTES
 from provd.domain.machines.hardware import Hardware
 from provd.images.signed_loaders import SHIM
 from provd.netboot.database_policy import HostBootPolicy
@@ -174,7 +175,9 @@ async def test_a_data_disk_that_cannot_be_read_is_no_success(bench):
 
 async def test_a_question_about_disks_is_a_failure(bench):
     def lose_disk(machine):
-        machine.hardware = evolve(machine.hardware, disks=machine.hardware.disks[1:])
+        data_disks = tuple(disk for disk in machine.hardware.disks if disk.size <= DATA_BYTES)
+        assert len(data_disks) == 1
+        machine.hardware = evolve(machine.hardware, disks=data_disks)
 
     await bench.start()
     bench.hypervisor.prepare = lose_disk
