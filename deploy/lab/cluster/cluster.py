@@ -5,12 +5,14 @@
 members change the state instead.
 """
 
+import json
 import os
 import secrets
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from copy import deepcopy
+from functools import lru_cache
 from pathlib import Path
 
 from deploy.lab.cluster import contents, guest_files, ha, history, served_certificate, volume_files
@@ -27,6 +29,7 @@ class Cluster:
 
     def __init__(self, directory: Path) -> None:
         self.directory = directory
+        self.document = directory / "cluster.json"
         self.pve = directory / "pve"
         self.volumes = directory / "volumes"
 
@@ -76,15 +79,15 @@ class Cluster:
         cluster.read()
         return cluster
 
-    @property
-    def document(self) -> Path:
-        return self.directory / "cluster.json"
-
     def read(self) -> ClusterState:
         """A copy of the current state."""
         state = self._written()
         ha.settle(state, time.time())
         return state
+
+    def glance(self) -> ClusterState:
+        """A quick look at nodes, faults and timings. Guests may be outdated. Do not change the result."""
+        return _load_shared(self.document.read_bytes())
 
     def _written(self) -> ClusterState:
         state = ClusterState.load(read_document(self.document))
@@ -229,6 +232,11 @@ class Cluster:
 
                 certificates.issue_foreign_leaf(self.pve, name, management_address(node))
                 os.close(os.open(marker, os.O_CREAT | os.O_WRONLY))
+
+
+@lru_cache(maxsize=1)
+def _load_shared(document: bytes) -> ClusterState:
+    return ClusterState.load(json.loads(document))
 
 
 def _show_watchdog(machine: Machine, *, active: bool) -> None:

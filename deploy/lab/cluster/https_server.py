@@ -92,7 +92,7 @@ class Server:
     def ip(self) -> str:
         if self._root is not None:
             return Machine(self._root).read().ip
-        return management_address(self._cluster.read().nodes[self._node])
+        return management_address(self._cluster.glance().nodes[self._node])
 
     def is_member(self) -> bool:
         """Whether it has ever joined. It may have been removed since."""
@@ -103,7 +103,7 @@ class Server:
             return True
         if not self.is_member():
             return False
-        state = self._cluster.read()
+        state = self._cluster.glance()
         node = state.nodes.get(self._node)
         if self._node in state.faults.peer_down:
             return True
@@ -159,9 +159,10 @@ class Server:
         if pem not in self._contexts:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
             context.load_cert_chain(leaf, leaf.with_suffix(".key"))
+            context.num_tickets = 0  # No client resumes a session.
             context.set_ecdh_curve("prime256v1")  # the defaults of some systems are many times slower
             self._contexts[pem] = context
-        state = self._cluster.read()
+        state = self._cluster.glance()
         node = state.nodes.get(self._node)
         joined_at = 0.0 if node is None else node.joined_at if node.root else math.inf
         reloaded_at = joined_at + state.timings.old_certificate
@@ -219,7 +220,7 @@ class Server:
                 pass  # Errors of a client only affect its own connection, also in a terminal's nursery.
 
     def _is_dropped(self, peer: str) -> bool:
-        state = self._cluster.read()
+        state = self._cluster.glance()
         node = state.nodes.get(self._node)
         return self.is_member() and node is not None and node.firewalled and peer not in state.management
 
@@ -246,19 +247,19 @@ class Server:
                 await self._open_terminal(stream, http, request)
                 return
             headers = [
-                ("Date", formatdate(time.time() + self._cluster.read().faults.clock_ahead, usegmt=True)),
+                ("Date", formatdate(time.time() + self._cluster.glance().faults.clock_ahead, usegmt=True)),
                 ("Server", "pve-api-daemon/3.0"),
                 ("Cache-Control", "max-age=0"),
                 ("Content-Type", "application/json;charset=UTF-8"),
                 ("Content-Length", str(len(content))),
                 *([("Connection", "close")] if status >= 400 else []),
             ]
-            for event in (
+            events = (
                 h11.Response(status_code=status, reason=reason.encode(), headers=headers),
                 h11.Data(data=content),
                 h11.EndOfMessage(),
-            ):
-                await stream.send_all(http.send(event) or b"")
+            )
+            await stream.send_all(b"".join(http.send(event) or b"" for event in events))
             if http.our_state is h11.MUST_CLOSE:
                 return
             http.start_next_cycle()
@@ -276,7 +277,7 @@ class Server:
         """Status, reason phrase and body."""
         path, _, query = request.target.decode("latin-1").partition("?")
         headers = {name.decode("latin-1"): value.decode("latin-1") for name, value in request.headers}
-        message_in_body = self._cluster.read().release.message_in_body
+        message_in_body = self._cluster.glance().release.message_in_body
         try:
             data = await answer(
                 self.view(),
@@ -289,7 +290,7 @@ class Server:
             message = str(error)
             reason = re.sub(r"[\x00-\x1f\x7f]", " ", message.partition("\n")[0])
             if error.status == 401:
-                await trio.sleep(self._cluster.read().timings.auth_delay)
+                await trio.sleep(self._cluster.glance().timings.auth_delay)
             if error.status == 401 or error.status >= 595:
                 return error.status, reason, b""
             document: dict[str, Any] = {"data": None}

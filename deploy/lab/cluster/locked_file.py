@@ -27,7 +27,7 @@ def read_document(path: Path) -> dict[str, Any]:
 
 
 def write_document(path: Path, document: dict[str, Any]) -> None:
-    replace_file(path, json.dumps(document, indent=1).encode(), 0o600)
+    replace_file(path, json.dumps(document).encode(), 0o600)
 
 
 @contextmanager

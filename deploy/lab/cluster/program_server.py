@@ -4,6 +4,7 @@ Importing them takes longer than most of them run. A program starts with `call_p
 """
 
 import atexit
+import gc
 import os
 import socket
 import subprocess
@@ -94,6 +95,7 @@ def serve(listener: socket.socket, lab: socket.socket) -> None:
     # Some programs import the latter two when needed.
     from deploy.lab.cluster import certificates, programs, ssh_keys  # noqa: F401
 
+    gc.freeze()  # Otherwise the garbage collector makes each fork copy the imported modules.
     callers: list[socket.socket] = []
     """Those whose request has not come yet."""
     calls: list[Call] = []
