@@ -65,11 +65,16 @@ def db(store: Store) -> Db:
 
 WORKERS = {
     "firmware": 0,
+    "nodes": 0,
     "service": 1,
     "live_system": 1,
+    "endtoend/cluster/test_gate.py": 1,
+    "endtoend/cluster/test_renewal.py": 1,
     "browser": 2,
-    "endtoend/service/test_database_trouble.py": 3,
-    "endtoend/cluster/test_unknown_is_not_safe.py": 3,
+    "endtoend/steps": 3,
+    "endtoend/updates": 3,
+    "endtoend/service/test_database_trouble.py": 2,
+    "endtoend/cluster/test_unknown_is_not_safe.py": 2,
 }
 """Long tests, and the worker that begins with them. All but the first share the other ones of `endtoend`."""
 
