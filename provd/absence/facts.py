@@ -13,6 +13,7 @@ from provd.cluster.status.guest_config import GuestConfig
 from provd.domain.checks import Check, unknown
 from provd.domain.cluster.cluster import Cluster, Guest, Node, Survey
 from provd.domain.cluster.migration import NO_GUESTS, Migrations
+from provd.domain.disks.contents import Content
 from provd.domain.machines.hardware import Disk
 from provd.domain.machines.identity import Identity
 from provd.domain.operations import Guests
@@ -95,7 +96,7 @@ class AbsenceFacts:
     """The guests that provd has begun to move, and may have shut down for that."""
     machine: Identity | None = None
     """Of the running member. None: provd could not log in to it."""
-    contents: Mapping[str, Sequence[str]] = MappingProxyType({})
+    contents: Mapping[str, Sequence[Content]] = MappingProxyType({})
     """What is on each disk of that member, by its device. Empty: unknown."""
     migrations: Migrations | str = NO_GUESTS
     """How the guests of that member can move. Only read if provd moves them."""

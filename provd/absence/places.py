@@ -17,7 +17,7 @@ from provd.absence.facts import Absence, AbsenceFacts, Purpose
 from provd.absence.replies import NodeView
 from provd.cluster.status.guest_config import GuestConfig, Volume
 from provd.domain.cluster.cluster import Guest, Storage
-from provd.domain.disks.contents import RUNNING_SYSTEM, content
+from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content, content
 from provd.domain.disks.recognition import differ
 
 _LOOPBACK = frozenset({"localhost", "127.0.0.1", "::1"})
@@ -140,7 +140,7 @@ class Places:
 
     def of_pool(self, storage: Storage) -> Place:
         """For the ZFS pool that a storage has on the node."""
-        return self._of_disks(self._holders(content("zfs_member", storage.pool.partition("/")[0])))
+        return self._of_disks(self._holders(content(ZFS, storage.pool.partition("/")[0])))
 
     def of_address(self, address: str) -> Place:
         """For a machine to which the other nodes connect."""
@@ -176,9 +176,7 @@ class Places:
             return self.of_pool(storage)
         if storage.kind in ("lvm", "lvmthin"):
             is_shared = storage.shared and storage.kind == "lvm" and storage.pool != "pve"
-            return self._of_disks(
-                self._holders(content("LVM2_member", storage.pool)), claims_shared=is_shared
-            )
+            return self._of_disks(self._holders(content(LVM, storage.pool)), claims_shared=is_shared)
         return Place(on_node=not storage.shared)
 
     def _of_path(self, path: str, node: str, *, is_export: bool = False) -> Place:
@@ -200,14 +198,14 @@ class Places:
         if mount is None or not is_here:
             return Place(on_node=is_here)
         if not mount.source.startswith("/"):
-            return self._of_disks(self._holders(content("zfs_member", mount.source.partition("/")[0])))
+            return self._of_disks(self._holders(content(ZFS, mount.source.partition("/")[0])))
         # lsblk shows one of the mount points of a device.
         targets = [target for target, one in view.mounts.items() if one.source == mount.source]
-        held = [content(mount.type, f"on {one}") for one in targets]
+        held = [Content(mount.type, mount_point=one) for one in targets]
         if mount.type == "btrfs" and self._holders(*held):
             # It shows the other devices of a btrfs as not mounted, so each such device may belong to it.
             every = (one for has in self.facts.contents.values() for one in has)
-            held += [one for one in every if one.split()[0] == "btrfs" and not one.startswith("btrfs on /")]
+            held += [one for one in every if one.kind == "btrfs" and not one.mount_point]
         return self._of_disks(self._holders(*held))
 
     def _of_server(self, server: str, export: str, seen_from: str) -> Place:
@@ -253,7 +251,7 @@ class Places:
             name for name, held in contents.items() if RUNNING_SYSTEM in held or name not in others
         )
 
-    def _holders(self, *held: str) -> Sequence[str]:
+    def _holders(self, *held: Content) -> Sequence[str]:
         return [device for device, has in self.facts.contents.items() if not set(has).isdisjoint(held)]
 
     def _device_holders(self, path: str) -> Sequence[str]:
@@ -262,9 +260,9 @@ class Places:
         real = view.paths.get(path, path) if view else path
         match path.split("/")[2:]:
             case ["zvol", pool, *_]:
-                return self._holders(content("zfs_member", pool))
+                return self._holders(content(ZFS, pool))
             case [group, _] if real.startswith("/dev/dm-") and group != "mapper":
-                return self._holders(content("LVM2_member", group))
+                return self._holders(content(LVM, group))
         return [one for one in self.facts.contents if re.fullmatch(rf"{re.escape(one)}(p?\d+)?", real)]
 
     def _view(self, node: str) -> NodeView | None:

@@ -253,6 +253,8 @@ class OperationOptions:
     """The cluster has one."""
     replication: bool = False
     """provd suspends and completes the replication jobs of that member."""
+    is_scheduled: bool = False
+    """The schedule has started this update, so nobody attends it."""
     may_restart: bool = False
     """An update restarts the member if that is due."""
     shut_down_guests: bool = False

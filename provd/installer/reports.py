@@ -15,7 +15,7 @@ from typing import Annotated, TypeVar
 from attrs import evolve, frozen
 from cattrs import override
 
-from provd.domain.disks.contents import content
+from provd.domain.disks.contents import Content, content
 from provd.domain.disks.names import family
 from provd.domain.disks.pool_member import PoolMember
 from provd.domain.errors import BadDocument, Invalid
@@ -239,7 +239,7 @@ class LiveDisk:
     def disk(self) -> Disk:
         found = dict.fromkeys(content(*line.partition(" ")[::2]) for line in self.signatures or ())
         if len(found) > 1:
-            found.pop("partitions", None)
+            found.pop(Content("partitions"), None)
         return Disk(
             device=self.device,
             model=self.model,

@@ -5,7 +5,7 @@ from typing import Annotated
 from attrs import frozen
 
 from provd.absence.replication import jobs_of
-from provd.domain.cluster.renewal import MemberOptions, Window
+from provd.domain.cluster.renewal import MemberOptions, Renewal, Window
 from provd.domain.cluster.untested import Untested
 from provd.domain.hosts import HostId
 from provd.domain.installation.restore import Restore
@@ -114,7 +114,13 @@ class UpdateStarter:
         """Raises `BlockedByChecks`, like the following methods."""
         found = await self.check(host_id, options)
         return await _start(
-            self.operations, Kind.UPDATE, found, by, drain=found.drains, restart=options.restart_hosts
+            self.operations,
+            Kind.UPDATE,
+            found,
+            by,
+            drain=found.drains,
+            restart=options.restart_hosts,
+            is_scheduled=isinstance(options, Renewal) and options.is_scheduled,
         )
 
     async def start_maintenance(self, host_id: HostId, by: str, request: MaintenanceRequest) -> Operation:
@@ -131,6 +137,7 @@ async def _start(
     found: CheckedMember,
     by: str,
     *,
+    is_scheduled: bool = False,
     drain: bool = True,
     restart: bool = False,
 ) -> Operation:
@@ -141,6 +148,7 @@ async def _start(
         guests=Guests.chosen(move=True, restart=found.choice.restart_guests),
         safeguards=Safeguards(ceph=found.updates.ceph),
         replication=bool(jobs_of(found.facts)),
+        is_scheduled=is_scheduled,
         may_restart=restart,
         shut_down_guests=found.choice.shut_down_guests,
     )

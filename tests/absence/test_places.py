@@ -17,7 +17,7 @@ from provd.domain import checks
 from provd.domain.checks import Result
 from provd.domain.cluster.cluster import Guest, HaService, Task
 from provd.domain.cluster.migration import Capacity, Migration, Migrations
-from provd.domain.disks.contents import RUNNING_SYSTEM
+from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content
 from provd.domain.errors import ClusterFailed
 from provd.domain.machines.hardware import Disk
 from provd.domain.machines.identity import Identity
@@ -25,10 +25,10 @@ from provd.domain.operations import Guests, Safeguards
 
 DISKS = tuple(Disk(device=f"/dev/sd{letter}", serial=f"SERIAL{letter}") for letter in "abcd")
 CONTENTS = {
-    "/dev/sda": [RUNNING_SYSTEM, "volume group pve", "ZFS pool fast", "btrfs pair"],
-    "/dev/sdb": ["ext4 on /mnt/my data"],
-    "/dev/sdc": ["ZFS pool tank"],
-    "/dev/sdd": ["volume group vg", "btrfs on /mnt/pair"],
+    "/dev/sda": [RUNNING_SYSTEM, Content(LVM, "pve"), Content(ZFS, "fast"), Content("btrfs", "pair")],
+    "/dev/sdb": [Content("ext4", mount_point="/mnt/my data")],
+    "/dev/sdc": [Content(ZFS, "tank")],
+    "/dev/sdd": [Content(LVM, "vg"), Content("btrfs", mount_point="/mnt/pair")],
 }
 MOUNTS = {
     "pve3": r"""/ /dev/mapper/pve-root ext4 rw

@@ -3,14 +3,14 @@
 import pytest
 from attrs import evolve
 
-from provd.domain.disks.contents import may_have_zfs
+from provd.domain.disks.contents import LUKS, LVM, ZFS, Content, may_have_zfs
 from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.resolution import UnclearDisk
 from provd.domain.disks.selection import DiskList, DiskSelection
 from provd.domain.machines.hardware import Disk
 from provd.installer.disk_setup import disk_selector
 
-TANK = Disk(device="/dev/sda", serial="TANK01", size=4 << 40, contents=("ZFS pool tank",))
+TANK = Disk(device="/dev/sda", serial="TANK01", size=4 << 40, contents=(Content(ZFS, "tank"),))
 MISSED = Disk(device="/dev/sdb", serial="MISSED01")
 
 
@@ -44,8 +44,8 @@ def test_after_a_restart_the_installer_finds_the_selected_disk_that_only_it_has(
 
 
 def test_the_answer_file_waits_for_each_obstacle_to_be_decided_and_erased():
-    old = [Disk(device=f"/dev/sd{x}", serial=f"OLD0{x}", contents=("ZFS pool rpool",)) for x in "bc"]
-    selection = inspected("TANK01", TANK, *old, system=NewSystem(volume="ZFS pool rpool"))
+    old = [Disk(device=f"/dev/sd{x}", serial=f"OLD0{x}", contents=(Content(ZFS, "rpool"),)) for x in "bc"]
+    selection = inspected("TANK01", TANK, *old, system=NewSystem(volume=Content(ZFS, "rpool")))
     selection = selection.decided(["TANK01"], erase_too=["OLD0b"])
     assert [one.disk for one in selection.obstacles] == old[1:]
     selection = selection.decided(["TANK01"], keep=["OLD0c"])
@@ -56,13 +56,18 @@ def test_the_answer_file_waits_for_each_obstacle_to_be_decided_and_erased():
 
 
 def test_an_answer_adds_only_the_disks_that_were_not_planned():
-    old = [Disk(device=f"/dev/sd{x}", serial=f"OLD0{x}", contents=("ZFS pool rpool",)) for x in "bc"]
+    old = [Disk(device=f"/dev/sd{x}", serial=f"OLD0{x}", contents=(Content(ZFS, "rpool"),)) for x in "bc"]
     shown = {"chosen": (TANK,), "chosen_from": DiskList((TANK,), "boot")}
-    before = inspected("TANK01", TANK, *old, system=NewSystem(volume="ZFS pool rpool"), **shown)
+    before = inspected("TANK01", TANK, *old, system=NewSystem(volume=Content(ZFS, "rpool")), **shown)
     assert before.decided(["TANK01"], erase_too=["OLD0b"], keep=["OLD0c"]).added_to(before) == old[:1]
     assert before.decided(["OLD0c"]).added_to(before) == old[1:]
 
 
 def test_a_pool_can_be_on_a_disk_that_provd_cannot_read():
-    assert all(map(may_have_zfs, [None, ("vfat", "ZFS pool tank"), ("encrypted data",), ("unknown data",)]))
-    assert not any(map(may_have_zfs, [(), ("volume group pve", "ext4")]))
+    assert all(
+        map(
+            may_have_zfs,
+            [None, (Content("vfat"), Content(ZFS, "tank")), (Content(LUKS),), (Content("unknown"),)],
+        )
+    )
+    assert not any(map(may_have_zfs, [(), (Content(LVM, "pve"), Content("ext4"))]))

@@ -6,6 +6,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from provd.domain.cluster.replacement import check_cards, propose_cards
+from provd.domain.disks.contents import ZFS, Content
 from provd.domain.disks.selection import DiskList, DiskSelection
 from provd.domain.errors import Invalid
 from provd.domain.hosts import Mac
@@ -67,7 +68,7 @@ def test_a_mapping_that_cannot_work_is_refused(mapping, problem):
         check_cards({name: mac(one) for name, one in mapping.items()}, cards(a=1, b=2), cards(x=11, y=12))
 
 
-@pytest.mark.parametrize(("contents", "asks"), [((), False), (("ZFS pool tank",), True), (None, True)])
+@pytest.mark.parametrize(("contents", "asks"), [((), False), ((Content(ZFS, "tank"),), True), (None, True)])
 @pytest.mark.parametrize("name", ["/dev/sda", "WD1234"])
 def test_after_a_change_of_hardware_only_a_blank_disk_is_erased_without_a_question(name, contents, asks):
     disks = (
@@ -90,7 +91,7 @@ def blank(letter, **more):
     ("names", "disks", "erased"),
     [
         (["DEAD1"], [blank("a")], ["NEWa"]),
-        (["/dev/sda"], [blank("a", contents=("ZFS pool tank",)), blank("b")], ["NEWb"]),
+        (["/dev/sda"], [blank("a", contents=(Content(ZFS, "tank"),)), blank("b")], ["NEWb"]),
         (["DEAD1"], [blank("a"), blank("b")], []),
         (["/dev/sda"], [blank("a", usb=True), blank("b")], ["NEWb"]),
         (["/dev/sda"], [blank("a", usb=True)], []),
@@ -101,7 +102,7 @@ def blank(letter, **more):
         (["/dev/sda"], [blank("a", serial="RAW1234"), blank("b")], ["NEWb"]),
         (["DEAD1", "DEAD2"], [blank("a"), blank("b")], ["NEWa", "NEWb"]),
         (["DEAD1", "DEAD2"], [blank("a"), blank("b", size=400)], []),
-        (["DEAD1", "NEWb"], [blank("a"), blank("b", contents=("ZFS pool rpool",))], []),
+        (["DEAD1", "NEWb"], [blank("a"), blank("b", contents=(Content(ZFS, "rpool"),))], []),
     ],
 )
 def test_the_only_blank_disks_need_no_question_and_are_remembered(names, disks, erased):

@@ -4,6 +4,7 @@ from datetime import UTC, datetime
 
 import pytest
 
+from provd.domain.disks.contents import Content
 from provd.domain.installation.layout import Layout
 from provd.domain.installation.root_system import RootSystem, choices, propose
 from provd.domain.machines.hardware import Disk
@@ -17,7 +18,7 @@ DISKS = {
     "a": Disk(device="/dev/sda", size=500, contents=()),
     "b": Disk(device="/dev/sdb", size=512, contents=()),
     "small": Disk(device="/dev/sdc", size=100, contents=()),
-    "data": Disk(device="/dev/sdd", size=500, contents=("ZFS pool tank",)),
+    "data": Disk(device="/dev/sdd", size=500, contents=(Content("zfs_member", "tank"),)),
     "unread": Disk(device="/dev/sde", size=500, contents=None),
     "usb": Disk(device="/dev/sdf", size=500, contents=(), usb=True),
     "hdd": Disk(device="/dev/sdg", size=500, contents=(), rotational=True),

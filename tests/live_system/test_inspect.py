@@ -8,6 +8,7 @@ import pytest
 
 from live_system import test_wipe
 from live_system.test_wipe import SIZE, Machine
+from provd.domain.disks.contents import CEPH, LUKS, LVM, Content
 from provd.domain.disks.pool_member import PoolMember
 from provd.installer.reports import parse_live_info
 from provd.live_system.system import find_program, libraries
@@ -53,10 +54,10 @@ def test_only_a_disk_that_was_read_and_has_nothing_is_blank(machine):
     (machine.root / "dev/sde").unlink()
     assert inspect(machine) == {
         "/dev/sda": (),
-        "/dev/sdb": ("ext4 my photos",),
-        "/dev/sdc": ("encrypted data",),
-        "/dev/sdd": ("unknown data",),
-        "/dev/sde": ("unknown data",),
+        "/dev/sdb": (Content("ext4", "my photos"),),
+        "/dev/sdc": (Content(LUKS),),
+        "/dev/sdd": (Content("unknown"),),
+        "/dev/sde": (Content("unknown"),),
     }
 
 
@@ -65,7 +66,7 @@ def test_names_a_volume_group_by_its_newest_metadata(machine):
     version = b'\0%b {\nid = "x"\nseqno = %d\n\nphysical_volumes {\n}\n}\n'
     add(machine, "sda", version % (b"data", 10) + version % (b"pve", 9))
     add(machine, "sdb", version % (b"ceph-67f6a633", 2))
-    assert inspect(machine) == {"/dev/sda": ("volume group data",), "/dev/sdb": ("a Ceph OSD",)}
+    assert inspect(machine) == {"/dev/sda": (Content(LVM, "data"),), "/dev/sdb": (CEPH,)}
 
 
 def test_waits_for_a_disk_whose_controller_still_starts(machine):

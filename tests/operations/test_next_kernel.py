@@ -1,19 +1,21 @@
 """No node gets a kernel unchecked, or one that has failed unnoticed."""
 
 from types import SimpleNamespace
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, MagicMock, Mock
 
 import pytest
 from attrs import evolve
 
 from deploy.lab.machine.packages import FIRST_KERNEL, NEW_KERNEL
 from operations.test_match_versions import context as context
+from provd.domain.cluster.renewal import Renewal
 from provd.domain.cluster.schedule import STARTED_BY
 from provd.domain.cluster.updates import Package, Running, UpdateReport, Updates
 from provd.domain.errors import ClusterFailed, Incomplete, UpdateFailed
 from provd.domain.operations import Outcome
 from provd.domain.steps import StepRow
 from provd.operations.kinds.repair import REPAIR
+from provd.operations.start_update import UpdateStarter
 from provd.operations.steps import set_up, versions
 from provd.operations.steps.update import packages
 from provd.store import steps
@@ -28,10 +30,10 @@ OLD = Updates(kernel=FIRST_KERNEL, next_kernel=FIRST_KERNEL)
 BAD, NEWER = (Package(f"proxmox-kernel-{one}-signed", new="1") for one in (NEW_KERNEL, "6.17.13-1-pve"))
 
 
-async def end_trial(context, step="check_kernel", outcome=Outcome.FAILED):
+async def end_trial(context, step="check_kernel", outcome=Outcome.FAILED, **options):
     def write(db):
         own = context.operation.id
-        updates.begin(db, own, may_restart=True)
+        updates.begin(db, own, may_restart=True, **options)
         updates.set_next_kernel(db, own, NEW_KERNEL)
         updates.set_trial(db, own, FIRST_KERNEL, reset_helps=True)
         updates.set_before_restart(db, own, Running(boot_id="1"))
@@ -73,12 +75,11 @@ async def test_a_restart_that_was_withdrawn_says_nothing_about_the_kernel(contex
 
 
 async def test_a_scheduled_update_that_has_begun_does_not_install_it(context, monkeypatch):
-    await end_trial(context)
+    await end_trial(context, is_scheduled=True)
     context.services.member_checks = SimpleNamespace(pending=PendingUpdates(context.fleet, None, None))
     monkeypatch.setattr(packages, "read_updates", AsyncMock(return_value=evolve(OLD, packages=(BAD,))))
-    scheduled = evolve(context, operation=evolve(context.operation, started_by=STARTED_BY))
     with pytest.raises(UpdateFailed, match="did not work on pve1"):
-        await packages.INSTALL_UPDATES.do(scheduled)
+        await packages.INSTALL_UPDATES.do(context)
 
 
 @pytest.mark.parametrize(("outcome", "pins"), [(Outcome.FAILED, [FIRST_KERNEL]), (Outcome.DONE, [])])
@@ -108,3 +109,11 @@ async def test_a_repair_advises_a_restart_only_if_the_node_would_come_back(conte
             await set_up.CHECK_RESTART.do(context)
     assert "provd host restart pve1" in await set_up.CHECK_RESTART.do(context)
     assert "removed a blacklist" in context.log()
+
+
+@pytest.mark.parametrize("is_scheduled", [True, False])
+async def test_the_rollout_tells_whether_an_update_is_scheduled(is_scheduled):
+    starter = UpdateStarter(Mock(update=AsyncMock(return_value=MagicMock())), AsyncMock())
+    rollout = Renewal(started_by=STARTED_BY, started_at=now(), closes_at=now() if is_scheduled else None)
+    await starter.start_member(1, STARTED_BY, rollout)
+    assert starter.operations.start.await_args.args[-1].is_scheduled is is_scheduled

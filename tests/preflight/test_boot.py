@@ -6,7 +6,7 @@ from attrs import evolve
 from install_plan import PLAN
 from preflight.test_checks import GOOD
 from provd.domain.checks import Result
-from provd.domain.disks.contents import RUNNING_SYSTEM
+from provd.domain.disks.contents import LUKS, LVM, RUNNING_SYSTEM, ZFS, Content
 from provd.domain.disks.pool_member import PoolMember
 from provd.domain.installation.boot_mode import BootMode
 from provd.domain.installation.layout import Layout
@@ -15,7 +15,7 @@ from provd.preflight.checks.boot import boot
 from provd.preflight.checks.disks import disks
 from provd.preflight.checks.layout import layout
 
-POOL, GROUP = "ZFS pool rpool", "volume group pve"
+POOL, GROUP = Content(ZFS, "rpool"), Content(LVM, "pve")
 RAIDZ, MIRROR = PoolMember("p", "v", 1, 2), PoolMember("p", "v", 1, 1)
 SYSTEM, LVM_SYSTEM = [RUNNING_SYSTEM], [GROUP, RUNNING_SYSTEM]
 
@@ -50,7 +50,7 @@ def member(*held, filesystem="zfs", **state):
         (member(SYSTEM, RAIDZ, evolve(RAIDZ, pool="other")), "holds the rest"),
         (member(LVM_SYSTEM, [GROUP], filesystem="ext4"), "both hold"),
         (member([], LVM_SYSTEM, bios=True), "BIOS"),
-        (member(LVM_SYSTEM, [f"{GROUP}-OLD-1A"], bios=True), "BIOS"),
+        (member(LVM_SYSTEM, [Content(LVM, "pve-OLD-1A")], bios=True), "BIOS"),
     ],
 )
 def test_a_member_that_would_not_come_back_is_blocked(facts, words):
@@ -79,7 +79,7 @@ def test_an_old_system_that_is_not_in_the_way_is_a_warning(facts, renamed):
 
 
 def test_only_disks_that_were_read_are_ok():
-    assert boot(member(SYSTEM, ["ZFS pool tank"])).result is Result.OK
+    assert boot(member(SYSTEM, [Content(ZFS, "tank")])).result is Result.OK
     assert boot(evolve(GOOD, machine=None)).result is Result.WARNING
 
 
@@ -94,7 +94,7 @@ def test_an_emmc_cannot_get_the_system(name):
     [
         (member(SYSTEM, SYSTEM, unhealthy=("/dev/nvme0n1",)), "out of use"),
         (member(SYSTEM, obstacle="it is encrypted", is_encrypted=True), "encrypted"),
-        (member(["encrypted data", *LVM_SYSTEM], filesystem="ext4"), "encrypted"),
+        (member([Content(LUKS), *LVM_SYSTEM], filesystem="ext4"), "encrypted"),
     ],
 )
 def test_the_state_of_the_system_disks_blocks_whichever_file_system_is_chosen(facts, words):

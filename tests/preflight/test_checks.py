@@ -31,6 +31,7 @@ from provd.domain.cluster.cluster import (
 )
 from provd.domain.cluster.migration import Capacity, Migration, Migrations
 from provd.domain.cluster.quorum import quorum_without
+from provd.domain.disks.contents import LVM, ZFS, Content
 from provd.domain.hosts import Host, HostId, HostOptions, Mac, StaticAddress
 from provd.domain.installation.boot_mode import BootMode
 from provd.domain.installation.layout import Layout
@@ -190,11 +191,11 @@ ON_TWO_DISKS = evolve(
     GOOD,
     boot_mode=BootMode.LIVE,
     machine=evolve(GOOD.machine, disks=HARDWARE.disks),
-    contents={"/dev/nvme0n1": [RUNNING_SYSTEM], "/dev/sda": ["ZFS pool tank"]},
+    contents={"/dev/nvme0n1": [RUNNING_SYSTEM], "/dev/sda": [Content(ZFS, "tank")]},
 )
 
 
-CONTENTS: Mapping[str, Sequence[str]] = {"/dev/nvme0n1": [RUNNING_SYSTEM], "/dev/sda": []}
+CONTENTS: Mapping[str, Sequence[Content]] = {"/dev/nvme0n1": [RUNNING_SYSTEM], "/dev/sda": []}
 
 
 def with_layout(storage="local", **more):
@@ -273,14 +274,19 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("disks", evolve(GOOD, hardware=None, boot_mode=BootMode.LIVE), WARNING, "provd inspects"),
     ("disks", evolve(GOOD, hardware=None, plan=evolve(PLAN, disks=("smallest ssd",))), FINAL, "smallest"),
     ("disks", evolve(GOOD, plan=evolve(PLAN, disks=("/dev/sda",))), FINAL, "cannot select exactly"),
-    ("disks", with_nvme("ext4", RUNNING_SYSTEM), WARNING, "S6B1): the running system will be erased"),
-    ("boot", with_nvme(RUNNING_SYSTEM, "ZFS pool tank"), OK, "no pool"),
-    ("boot", with_nvme("volume group pve", "volume group pve"), BLOCKED, "both hold"),
-    ("disks", with_nvme(RUNNING_SYSTEM, "volume group pve"), WARNING, "renames the volume group pve"),
+    (
+        "disks",
+        with_nvme(Content("ext4"), RUNNING_SYSTEM),
+        WARNING,
+        "S6B1): the running system will be erased",
+    ),
+    ("boot", with_nvme(RUNNING_SYSTEM, Content(ZFS, "tank")), OK, "no pool"),
+    ("boot", with_nvme(Content(LVM, "pve"), Content(LVM, "pve")), BLOCKED, "both hold"),
+    ("disks", with_nvme(RUNNING_SYSTEM, Content(LVM, "pve")), WARNING, "renames the volume group pve"),
     ("disks", with_nvme(RUNNING_SYSTEM, RUNNING_SYSTEM), WARNING, "old system stays on /dev/nvme1n1"),
     (
         "disks",
-        with_nvme(RUNNING_SYSTEM, "ext4", "xfs", names=("/dev/nvme0n1", "/dev/nvme1n1")),
+        with_nvme(RUNNING_SYSTEM, Content("ext4"), Content("xfs"), names=("/dev/nvme0n1", "/dev/nvme1n1")),
         BLOCKED,
         "by chance",
     ),

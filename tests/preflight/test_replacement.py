@@ -8,7 +8,7 @@ from provd.cluster.replace.remains import StorageDefinition
 from provd.cluster.status.machine import Machine
 from provd.domain.cluster.cluster import HaService
 from provd.domain.cluster.fates import GuestRemains, Place, VolumeFate, fate_of
-from provd.domain.disks.contents import RUNNING_SYSTEM
+from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.hosts import Mac
 from provd.domain.machines.hardware import Disk
 from provd.domain.machines.identity import Identity
@@ -37,7 +37,7 @@ OLD = with_machine(
     Settings({path: Entry.of(text) for path, text in FILES.items()}),
     Machine(
         Identity(disks=(SYSTEM, TANK)),
-        {SYSTEM.device: (RUNNING_SYSTEM, "ZFS pool fast"), TANK.device: ("ZFS pool tank",)},
+        {SYSTEM.device: (RUNNING_SYSTEM, Content(ZFS, "fast")), TANK.device: (Content(ZFS, "tank"),)},
     ),
 )
 OTHER = Candidate(mac=Mac(NEW_ONE))

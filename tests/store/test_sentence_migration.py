@@ -6,13 +6,18 @@ from contextlib import closing
 
 import pytest
 
-from provd.domain.cluster.schedule import STARTED_BY
+from provd.cluster.status.machine import Machine
 from provd.domain.cluster.versions import Lag
-from provd.domain.disks.contents import CEPH, RUNNING_SYSTEM, content
+from provd.domain.disks.contents import CEPH, LUKS, LVM, NOTHING, RUNNING_SYSTEM, ZFS, Content
+from provd.domain.disks.kept import NewSystem
+from provd.domain.machines.hardware import Disk
+from provd.domain.machines.identity import Identity
 from provd.store import hosts, leftovers
-from provd.store.cluster import lags
+from provd.store.cluster import lags, updates
 from provd.store.database import migrate, migrations, now, timestamp
+from provd.store.machines import hardware, records
 from provd.store.recovery import recovery
+from provd.web.operations.system_disks import inspected_disk_view
 
 QEMU, SERVER = Lag("pve-qemu-kvm", "1:10.1.2-3", "11.0.0-1~rc1"), Lag("qemu-server", "9.0.1", "9.1.10")
 OF_QEMU, OF_SERVER = "pve-qemu-kvm 1:10.1.2-3 instead of 11.0.0-1~rc1", "qemu-server 9.0.1 instead of 9.1.10"
@@ -96,11 +101,40 @@ def test_a_test_machine_that_has_ended(db, advice):
     assert db.execute("SELECT has_ended FROM selftests").fetchone()[0] == bool(advice)
 
 
-def test_stored_names_keep_their_spelling():
-    """They read like messages, but are values in the API and in encrypted saved settings."""
-    assert (STARTED_BY, RUNNING_SYSTEM, CEPH) == ("the schedule", "the running system", "a Ceph OSD")
-    names = [content(kind, "x") for kind in ("zfs_member", "LVM2_member", "crypto_LUKS")]
-    assert names == ["ZFS pool x", "volume group x", "encrypted data x"]
+@pytest.mark.parametrize(
+    ("words", "held"),
+    [
+        ("the running system", RUNNING_SYSTEM),
+        ("a Ceph OSD", CEPH),
+        ("ZFS pool my tank", Content(ZFS, "my tank")),
+        ("volume group", Content(LVM)),
+        ("encrypted data x", Content(LUKS, "x")),
+        ("RAID nas:0", Content("linux_raid_member", "nas:0")),
+        ("unknown data", Content("unknown")),
+        ("ext4 on /mnt/my data", Content("ext4", mount_point="/mnt/my data")),
+        ("xfs on loan", Content("xfs", "on loan")),
+        ("", NOTHING),
+    ],
+)
+def test_the_stored_words_about_disks_become_fields(words, held):
+    disk = Disk(device="/dev/sda", contents=(held,))
+    for value, old in (
+        (disk, {"device": "/dev/sda", "contents": [words]}),
+        (NewSystem(volume=held), {"volume": words}),
+        (Machine(Identity(), {"a": (held,)}), {"identity": {}, "contents": {"a": [words]}}),
+    ):
+        for stored in (old, json.loads(hardware.to_json(value))):
+            assert hardware.PARSER.structure(stored, type(value)) == value
+            assert records.load(json.dumps(stored), type(value)) == value
+    assert inspected_disk_view(disk, "", selected=False)["contents"] == (words,)
+
+
+@pytest.mark.parametrize(("by", "is_scheduled"), [("the schedule", True), ("anna", False)])
+def test_an_update_that_the_schedule_has_started(db, by, is_scheduled):
+    db.execute("UPDATE operations SET started_by = ?", (by,))
+    insert(db, "updates", operation_id=1, may_restart=1)
+    migrate(db, migrations())
+    assert updates.progress(db, 1).is_scheduled is is_scheduled
 
 
 @pytest.mark.parametrize(("ip", "is_used"), [("192.0.2.13", True), ("192.0.2.1", False), (None, False)])

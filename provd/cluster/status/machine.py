@@ -5,12 +5,12 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from importlib.resources import files
 
-from attrs import evolve, frozen
+from attrs import astuple, evolve, frozen
 
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.layout import READ_LAYOUT, parse_layout, pool_disks
 from provd.domain.disks.contents import CEPH as CEPH
-from provd.domain.disks.contents import KINDS, content
+from provd.domain.disks.contents import KINDS, LVM, NOTHING, ZFS, Content, content
 from provd.domain.disks.contents import RUNNING_SYSTEM as RUNNING_SYSTEM
 from provd.domain.disks.pool_member import PoolMember
 from provd.domain.errors import Invalid
@@ -81,8 +81,8 @@ class Machine:
     """What a running member reports. The names are untrusted text."""
 
     identity: Identity
-    contents: Mapping[str, Sequence[str]]
-    """What is on each disk, like `ZFS pool tank`, by its device."""
+    contents: Mapping[str, Sequence[Content]]
+    """What is on each disk, by its device."""
     backups: int = 0
     """How many backups of guests are on the file systems of the running system."""
     layout: Layout | None = None
@@ -162,29 +162,31 @@ def _disk(device: Mapping[str, str]) -> Disk:
 
 def _contents(
     text: str, groups: Mapping[str, str], root_pool: str | None, members: Sequence[str]
-) -> Sequence[str]:
+) -> Sequence[Content]:
     """What is on a disk, from the output of lsblk(8)."""
-    found = map(hardware_name, _file_systems(text, groups, root_pool, members))
-    return tuple(dict.fromkeys(filter(None, found)))
+    found = (
+        Content(*map(hardware_name, astuple(one))) for one in _file_systems(text, groups, root_pool, members)
+    )
+    return tuple(dict.fromkeys(one for one in found if one != NOTHING))
 
 
 def _file_systems(
     text: str, groups: Mapping[str, str], root_pool: str | None, members: Sequence[str]
-) -> Iterator[str]:
+) -> Iterator[Content]:
     pattern = r'NAME="(.*?)" FSTYPE="(.*?)" LABEL="(.*?)" MOUNTPOINT="(.*?)"'
     for name, kind, label, mounted in re.findall(pattern, text):
         if (
             mounted == "/"
             or (kind == "btrfs" and name in members)
-            or (kind == "zfs_member" and label and label == root_pool)
+            or (kind == ZFS and label and label == root_pool)
         ):
             yield RUNNING_SYSTEM
-        elif kind == "LVM2_member":
+        elif kind == LVM:
             yield content(kind, groups.get(name, ""))
         elif kind in KINDS:
             yield content(kind, label)
         elif mounted not in OWN_DIRECTORIES and (kind, label, mounted) != EFI_PARTITION:
-            yield f"{kind} on {mounted}" if mounted else f"{kind} {label}".rstrip()
+            yield Content(kind, mount_point=mounted) if mounted else Content(kind, label)
 
 
 def _links(devices: Iterable[Mapping[str, str]]) -> Iterator[Link]:

@@ -1,26 +1,51 @@
-"""What is on a disk, in words."""
+"""What is on a disk."""
 
-RUNNING_SYSTEM = "the running system"
-CEPH = "a Ceph OSD"
+from collections.abc import Iterable
+
+from attrs import frozen
+
+ZFS, LVM, LUKS = "zfs_member", "LVM2_member", "crypto_LUKS"
+
+
+@frozen
+class Content:
+    kind: str
+    """The type that blkid(8) reports."""
+    label: str = ""
+    """That of a physical volume is the name of its volume group."""
+    mount_point: str = ""
+    """A mounted file system has it in place of its label."""
+
+    def __str__(self) -> str:
+        """`ZFS pool tank`, or `ext4 on /srv`"""
+        name = f"on {self.mount_point}" if self.mount_point else self.label
+        return f"{KINDS.get(self.kind, self.kind)} {name}".strip()
+
+
+NOTHING = Content("")
+RUNNING_SYSTEM = Content("running_system")
+CEPH = Content("ceph_bluestore")
 KINDS = {
-    "zfs_member": "ZFS pool",
-    "LVM2_member": "volume group",
+    ZFS: "ZFS pool",
+    LVM: "volume group",
+    LUKS: "encrypted data",
     "linux_raid_member": "RAID",
-    "crypto_LUKS": "encrypted data",
-    "ceph_bluestore": CEPH,
     "unknown": "unknown data",
+    CEPH.kind: "a Ceph OSD",
+    RUNNING_SYSTEM.kind: "the running system",
 }
-"""By the type that blkid(8) reports."""
 
 
-def content(kind: str, label: str) -> str:
-    """`ZFS pool tank`. The label of a physical volume is the name of its volume group."""
-    if kind == "LVM2_member" and label.startswith("ceph-"):
-        return CEPH
-    return f"{KINDS.get(kind, kind)} {label}".strip()
+def content(kind: str, label: str) -> Content:
+    """Ceph keeps most OSDs in volume groups of its own."""
+    is_osd = kind == CEPH.kind or (kind == LVM and label.startswith("ceph-"))
+    return CEPH if is_osd else Content(kind, label)
 
 
-def may_have_zfs(contents: tuple[str, ...] | None) -> bool:
+def in_words(contents: Iterable[Content]) -> str:
+    return ", ".join(map(str, contents))
+
+
+def may_have_zfs(contents: Iterable[Content] | None) -> bool:
     """None: they are unknown."""
-    kinds = tuple(KINDS[kind] for kind in ("zfs_member", "crypto_LUKS", "unknown"))
-    return contents is None or any(one.startswith(kinds) for one in contents)
+    return contents is None or any(one.kind in (ZFS, LUKS, "unknown") for one in contents)

@@ -8,15 +8,15 @@ from collections.abc import Iterator, Sequence
 
 from attrs import frozen
 
-from provd.domain.disks.contents import content
+from provd.domain.disks.contents import LVM, NOTHING, ZFS, Content, content
 from provd.domain.disks.pool_member import ROOT_POOL, PoolMember
 from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.installation.products import Product
 from provd.domain.machines.hardware import Disk
 
-_POOL = content("zfs_member", ROOT_POOL)
-_GROUP = content("LVM2_member", "")
-_OLD_SYSTEM = re.compile(rf"({_POOL}|{_GROUP} ({'|'.join(Product)}))(-OLD-\w+)?")
+_POOL = content(ZFS, ROOT_POOL)
+_SYSTEM_VOLUMES = {_POOL, *(content(LVM, product) for product in Product)}
+_RENAMED = re.compile(r"-OLD-\w+$")
 
 
 @frozen
@@ -29,8 +29,8 @@ class Obstacle:
 
 @frozen(kw_only=True)
 class NewSystem:
-    volume: str = ""
-    """The pool or volume group that the installer creates, as `content` calls it. btrfs has none."""
+    volume: Content = NOTHING
+    """The pool or volume group that the installer creates. btrfs has none."""
     bios: bool | None = None
     """The machine boots without UEFI. None: unknown."""
     same_disks: bool = False
@@ -41,8 +41,8 @@ class NewSystem:
         cls, plan: InstallPlan, bios: bool | None, erased: Sequence[Disk], known: Sequence[Disk]
     ) -> "NewSystem":
         """`erased` are some of the `known` disks."""
-        group = content("LVM2_member", plan.product)
-        volume = {"ext4": group, "xfs": group, "zfs": _POOL}.get(plan.filesystem, "")
+        group = content(LVM, plan.product)
+        volume = {"ext4": group, "xfs": group, "zfs": _POOL}.get(plan.filesystem, NOTHING)
         system = {disk for disk in known if disk.system}
         # The boot loader of another disk can start a root volume that has the name of its own.
         loses_group = volume != group and any(group in (disk.contents or ()) for disk in system)
@@ -101,9 +101,10 @@ class NewSystem:
 def _pool_members(disk: Disk) -> list[PoolMember]:
     """Without labels, a system disk that has no volume group may belong to a pool too."""
     held = disk.contents or ()
-    suspected = _POOL in held or (disk.system and not any(one.startswith(_GROUP) for one in held))
+    suspected = _POOL in held or (disk.system and not any(one.kind == LVM for one in held))
     return [one for one in disk.root_pool or [PoolMember()] * suspected if not one.detached]
 
 
 def _has_old_system(disk: Disk) -> bool:
-    return disk.system or any(map(_OLD_SYSTEM.fullmatch, disk.contents or ()))
+    former = (Content(one.kind, _RENAMED.sub("", one.label)) for one in disk.contents or ())
+    return disk.system or not _SYSTEM_VOLUMES.isdisjoint(former)

@@ -5,6 +5,7 @@ from contextlib import suppress
 
 from attrs import Factory, evolve, frozen
 
+from provd.domain.disks.contents import in_words
 from provd.domain.disks.kept import NewSystem, Obstacle
 from provd.domain.disks.names import Form, form_of, is_card
 from provd.domain.disks.recognition import find_again, is_called, stable_name
@@ -333,4 +334,4 @@ class DiskSelection:
 
 
 def _data(disk: Disk) -> str:
-    return f"holds {', '.join(disk.contents)}" if disk.contents else "may hold data"
+    return f"holds {in_words(disk.contents)}" if disk.contents else "may hold data"

@@ -12,6 +12,7 @@ from typing import TypeVar
 
 from attrs import frozen
 
+from provd.domain.disks.contents import Content, in_words
 from provd.domain.disks.names import BY_ID, family
 from provd.domain.disks.pool_member import PoolMember
 from provd.domain.hosts import Mac
@@ -76,8 +77,8 @@ class Disk:
     usb: bool = False
     system: bool = False
     """The installed system is on it."""
-    contents: tuple[str, ...] | None = None
-    """Like `ZFS pool tank`. None: unknown."""
+    contents: tuple[Content, ...] | None = None
+    """None: unknown."""
     root_pool: tuple[PoolMember, ...] = ()
     """The labels of its partitions that belong to a pool `rpool`, if provd has read them."""
 
@@ -126,7 +127,7 @@ class Disk:
     def detailed(self) -> str:
         """`/dev/sda (WDC WD40EFRX, serial WX1), 3726 GiB: ZFS pool tank`"""
         size = f", {wording.size(self.size)}" if self.size else ""
-        return self.described + size + (f": {', '.join(self.contents)}" if self.contents else "")
+        return self.described + size + (f": {in_words(self.contents)}" if self.contents else "")
 
 
 @frozen(kw_only=True)

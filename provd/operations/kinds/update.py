@@ -29,7 +29,11 @@ def _start(
     departures.put(change.db, operation.id, Departure.of(options.member, options))
     safeguards.put(change.db, operation.id, options.safeguards)
     updates.begin(
-        change.db, operation.id, may_restart=options.may_restart, shut_down_guests=options.shut_down_guests
+        change.db,
+        operation.id,
+        may_restart=options.may_restart,
+        shut_down_guests=options.shut_down_guests,
+        is_scheduled=options.is_scheduled,
     )
     message = f"{operation.noun} started by {operation.started_by}"
     change.note(NewActivity(event=STARTED[operation.kind], message=message, host_id=host.id))

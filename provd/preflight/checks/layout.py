@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.cluster import Survey
-from provd.domain.disks.contents import content
+from provd.domain.disks.contents import LUKS
 from provd.domain.installation.disk_options import options_key
 from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.installation.layout import Layout
@@ -62,10 +62,10 @@ def _how_to_choose(facts: Facts) -> str:
 
 def _state(facts: Facts, old: Layout) -> Check | None:
     """What blocks the rebuild of a running member, whichever file system it gets."""
-    erased, luks = facts.disk_selection.chosen, content("crypto_LUKS", "")
+    erased = facts.disk_selection.chosen
     problems, choose = [], _how_to_choose(facts)
     if old.is_encrypted or any(
-        one.startswith(luks) for disk in facts.disks or () if disk.system for one in disk.contents or ()
+        one.kind == LUKS for disk in facts.disks or () if disk.system for one in disk.contents or ()
     ):
         message = (
             f"The system disks of {facts.name} are encrypted. The installer does not encrypt the new system."

@@ -7,7 +7,7 @@ from attrs import frozen
 
 from provd.cluster.replace.remains import StorageDefinition
 from provd.domain.cluster.fates import Place
-from provd.domain.disks.contents import RUNNING_SYSTEM, content
+from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content, content
 from provd.domain.disks.names import BY_ID
 from provd.domain.disks.recognition import find_again, is_called, stable_name
 from provd.domain.hosts import Host
@@ -34,7 +34,7 @@ class DeadNode:
         if self.settings is None:
             return Place.UNKNOWN
         if storage.vgname:
-            return self._of_holder(content("LVM2_member", storage.vgname), is_system=storage.vgname == "pve")
+            return self._of_holder(content(LVM, storage.vgname), is_system=storage.vgname == "pve")
         if storage.type == "zfspool":
             return self._of_pool(self.settings, storage.pool)
         return self.place_of_path(storage.path)
@@ -56,9 +56,9 @@ class DeadNode:
 
     def _of_pool(self, old: Settings, dataset: str) -> Place:
         pool = dataset.partition("/")[0]
-        return self._of_holder(content("zfs_member", pool), is_system=pool == Devices.of(old).root_pool)
+        return self._of_holder(content(ZFS, pool), is_system=pool == Devices.of(old).root_pool)
 
-    def _of_holder(self, holder: str, *, is_system: bool) -> Place:
+    def _of_holder(self, holder: Content, *, is_system: bool) -> Place:
         """A pool or volume group can also be in a partition of the system disk."""
         if is_system:
             return Place.SYSTEM_DISK

@@ -6,6 +6,7 @@ from collections.abc import Collection, Iterator, Mapping
 
 from provd.cluster.status.machine import Machine
 from provd.domain.cluster.snapshot import NodeFacts
+from provd.domain.disks.contents import in_words
 from provd.domain.text.untrusted_json import one_line
 from provd.profile.restore import network, paths
 from provd.profile.restore.apt.packages import installed
@@ -73,7 +74,8 @@ def _lists(system: Settings, facts: NodeFacts) -> Mapping[str, frozenset[str]]:
     return {
         "guests": frozenset(map(str, facts.guests)),
         "disks": frozenset(
-            f"{one.key} ({', '.join(sorted(contents.get(one.device, ()))) or 'empty'})" for one in disks
+            f"{one.key} ({in_words(sorted(contents.get(one.device, ()), key=str)) or 'empty'})"
+            for one in disks
         ),
         "network cards": frozenset(f"{name} ({mac})" for mac, name in network.cards(system).items()),
         "ZFS pools": system.names("zfs-pools"),

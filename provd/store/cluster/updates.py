@@ -12,6 +12,7 @@ from provd.store.database import Db, moment, timestamp
 
 @frozen(kw_only=True)
 class Progress:
+    is_scheduled: bool = False
     may_restart: bool = False
     shut_down_guests: bool = False
     logged_lines: int = 0
@@ -77,10 +78,17 @@ def failed_kernels(db: Db) -> dict[str, str]:
     return {kernel: node for (kernel, node), has_failed in last.items() if has_failed}
 
 
-def begin(db: Db, operation_id: OperationId, *, may_restart: bool, shut_down_guests: bool = False) -> None:
+def begin(
+    db: Db,
+    operation_id: OperationId,
+    *,
+    may_restart: bool,
+    shut_down_guests: bool = False,
+    is_scheduled: bool = False,
+) -> None:
     db.execute(
-        "INSERT INTO updates (operation_id, may_restart, shut_down_guests) VALUES (?, ?, ?)",
-        (operation_id, may_restart, shut_down_guests),
+        "INSERT INTO updates (operation_id, may_restart, shut_down_guests, is_scheduled) VALUES (?, ?, ?, ?)",
+        (operation_id, may_restart, shut_down_guests, is_scheduled),
     )
 
 
@@ -89,6 +97,7 @@ def progress(db: Db, operation_id: OperationId) -> Progress:
     if row is None:
         return Progress()
     return Progress(
+        is_scheduled=bool(row["is_scheduled"]),
         may_restart=bool(row["may_restart"]),
         shut_down_guests=bool(row["shut_down_guests"]),
         logged_lines=row["logged_lines"],

@@ -7,12 +7,15 @@ from datetime import datetime
 import attrs
 from attrs import AttrsInstance, evolve, frozen
 
+from provd.domain.disks.contents import Content
 from provd.domain.hosts import HostId, Mac
 from provd.domain.machines.hardware import Hardware, differences
 from provd.domain.text.input_parser import new_parser
 from provd.store.database import Db, moment, timestamp
+from provd.store.machines.disk_contents import parse_content
 
 PARSER = new_parser(strict=False)
+PARSER.register_structure_hook(Content, parse_content)
 HISTORY_KEPT = 20
 """Entries per host."""
 

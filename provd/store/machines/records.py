@@ -8,13 +8,16 @@ from typing import TypeVar
 import attrs
 from attrs import AttrsInstance
 
+from provd.domain.disks.contents import Content
 from provd.domain.hosts import Mac
 from provd.domain.text.input_parser import new_parser
 from provd.store.database import moment, timestamp
+from provd.store.machines.disk_contents import parse_content
 
 T = TypeVar("T")
 
 PARSER = new_parser(strict=False)
+PARSER.register_structure_hook(Content, parse_content)
 PARSER.register_structure_hook(datetime, lambda value, _: moment(value))
 
 

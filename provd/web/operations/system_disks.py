@@ -107,6 +107,6 @@ def inspected_disk_view(disk: Disk, key: str, *, selected: bool) -> InspectedDis
         "serial": disk.serial_number,
         "size": disk.size,
         "usb": disk.usb,
-        "contents": disk.contents,
+        "contents": None if disk.contents is None else tuple(map(str, disk.contents)),
         "selected": selected,
     }

@@ -12,6 +12,7 @@ from provd.cluster.status.machine import (
     parse_description,
     parse_machine,
 )
+from provd.domain.disks.contents import LVM, ZFS, Content
 from provd.domain.disks.kept import NewSystem
 from provd.domain.disks.pool_member import PoolMember
 from provd.domain.machines.hardware import Disk
@@ -50,24 +51,24 @@ async def read(node, pvs=None):
 @pytest.mark.parametrize(
     ("pvs", "first", "last"),
     [
-        ("/dev/sda '' /dev/sdb pve /dev/sdc ceph-1", "volume group", CEPH),
-        ("/dev/sda data /dev/sdb pve /dev/sdc ''", "volume group data", "volume group"),
+        ("/dev/sda '' /dev/sdb pve /dev/sdc ceph-1", Content(LVM), CEPH),
+        ("/dev/sda data /dev/sdb pve /dev/sdc ''", Content(LVM, "data"), Content(LVM)),
         (
             "/dev/sdx '' '[unknown]' data /dev/sdb pve /dev/mapper/sdc data",
-            "volume group",
-            "volume group data",
+            Content(LVM),
+            Content(LVM, "data"),
         ),
     ],
 )
 async def test_each_physical_volume_keeps_its_group(node, pvs, first, last):
     found = await read(node, pvs)
-    assert list(found.contents.values()) == [(first,), ("volume group pve", RUNNING_SYSTEM), (last,)]
+    assert list(found.contents.values()) == [(first,), (Content(LVM, "pve"), RUNNING_SYSTEM), (last,)]
 
 
 async def test_a_spare_volume_does_not_hide_the_other_half_of_the_system(node):
     found = await read(node, "/dev/sda '' /dev/sdb pve /dev/sdc pve")
     spare, system, half = (Disk(device=name, contents=held) for name, held in found.contents.items())
-    assert [one.disk for one in NewSystem(volume="volume group pve").obstacles([system], [spare, half])] == [
+    assert [one.disk for one in NewSystem(volume=Content(LVM, "pve")).obstacles([system], [spare, half])] == [
         half
     ]
 
@@ -111,7 +112,7 @@ async def test_backups_in_an_unknown_place_count_as_erased(node):
     assert (await read(node)).backups == 1
 
 
-@pytest.mark.parametrize(("kind", "held"), [("zfs_member", ("ZFS pool",)), ("", ()), ("LVM2_member", None)])
+@pytest.mark.parametrize(("kind", "held"), [("zfs_member", (Content(ZFS),)), ("", ()), ("LVM2_member", None)])
 def test_lsblk_without_a_label_and_without_pvs(kind, held):
     reply = f'ROOT=/dev/sdb1\n\nDEVNAME=/dev/sda\nCONTENT=NAME="sda" FSTYPE="{kind}" LABEL="" MOUNTPOINT=""'
     assert parse_description(reply).contents.get("/dev/sda") == held

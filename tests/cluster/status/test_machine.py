@@ -11,6 +11,7 @@ from deploy.lab.machine.programs import install_programs
 from deploy.lab.machine.reports import system_information
 from fake_root import FakeRoot
 from provd.cluster.status.machine import RUNNING_SYSTEM, describe_command, parse_description
+from provd.domain.disks.contents import CEPH, LVM, ZFS, Content
 from provd.domain.hosts import Mac
 from provd.domain.machines.identity import Identity, Match, compare
 from provd.installer.reports import parse_system_info
@@ -78,7 +79,7 @@ PARTITION = 'NAME="{}" FSTYPE="{}" LABEL="{}" MOUNTPOINT="{}" '
             [("sda2", "vfat", "", ""), ("sda3", "zfs_member", "rpool", "")],
             [RUNNING_SYSTEM],
         ),
-        ("rpool/ROOT/pve-1", [("sda1", "zfs_member", "tank", "")], ["ZFS pool tank"]),
+        ("rpool/ROOT/pve-1", [("sda1", "zfs_member", "tank", "")], [Content(ZFS, "tank")]),
         (
             "/dev/mapper/pve-root",
             [
@@ -86,18 +87,20 @@ PARTITION = 'NAME="{}" FSTYPE="{}" LABEL="{}" MOUNTPOINT="{}" '
                 ("pve-root", "ext4", "", "/"),
                 ("pve-swap", "swap", "", "[SWAP]"),
             ],
-            ["volume group pve", RUNNING_SYSTEM],
+            [Content(LVM, "pve"), RUNNING_SYSTEM],
         ),
-        ("/dev/sdb1", [("sda4", "LVM2_member", "", "")], ["a Ceph OSD"]),
+        ("/dev/sdb1", [("sda4", "LVM2_member", "", "")], [CEPH]),
         (
             "/dev/sdb1",
             [("sda", "ext4", "media", "/srv"), ("sda1", "xfs", "old", "")],
-            ["ext4 on /srv", "xfs old"],
+            [Content("ext4", mount_point="/srv"), Content("xfs", "old")],
         ),
         ("/dev/sdb1", [("sda", "", "", "")], []),
     ],
 )
-def test_names_what_is_on_a_disk(root: str, partitions: list[tuple[str, ...]], contents: list[str]) -> None:
+def test_names_what_is_on_a_disk(
+    root: str, partitions: list[tuple[str, ...]], contents: list[Content]
+) -> None:
     """From what lsblk, pvs and findmnt report."""
     output = (
         f"ROOT={root}\nVOLUME_GROUPS=  /dev/sda3 pve;  /dev/sda4 ceph-1f2e \n\nDEVNAME=/dev/sda\n"
@@ -112,6 +115,6 @@ def test_a_disk_that_has_left_the_root_pool_is_not_part_of_the_system() -> None:
         for name in ("sda", "sdb")
     )
     found = parse_description(f"ROOT=rpool/ROOT/pve-1\nFILESYSTEM=zfs\nPOOL=;\t  /dev/sda3  ONLINE;\n{disks}")
-    assert found.contents == {"/dev/sda": (RUNNING_SYSTEM,), "/dev/sdb": ("ZFS pool rpool",)}
+    assert found.contents == {"/dev/sda": (RUNNING_SYSTEM,), "/dev/sdb": (Content(ZFS, "rpool"),)}
     assert found.layout is not None
     assert (found.layout.raid, found.layout.obstacle) == ("raid0", "")

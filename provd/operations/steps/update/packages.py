@@ -8,7 +8,6 @@ import trio
 
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Check, Result
-from provd.domain.cluster.schedule import STARTED_BY
 from provd.domain.cluster.updates import Updates
 from provd.domain.errors import ClusterFailed, DeadlinePassed, UpdateFailed
 from provd.domain.text.untrusted_json import one_line
@@ -65,13 +64,13 @@ async def wait_for_apt(context: Context) -> None:
 
 
 def _checks(context: Context, found: Updates) -> list[Check]:
-    pending, unattended = context.services.member_checks.pending, context.operation.started_by == STARTED_BY
+    pending, unattended = context.services.member_checks.pending, context.update_progress.is_scheduled
     kernel = pending.check_kernel(context.node, found, unattended=unattended)
     return [*check_updates(context.node, found), *kernel]
 
 
 async def _check(context: Context) -> str:
-    if context.operation.started_by == STARTED_BY:  # It may have waited for the one that has failed.
+    if context.update_progress.is_scheduled:  # It may have waited for the one that has failed.
         context.fleet.store.read(schedule.require_no_failure)
     await _wait_for_download(context)
     await wait_for_apt(context)
