@@ -1,4 +1,4 @@
-"""Handles the requests of installers and new systems.
+"""Gives installers their answer file and their first-boot script.
 
 Machines are untrusted. A MAC is a name, not a proof. An answer file is sent only if an operator has started a
 rebuild of this host, and all later requests need the machine token in that file. Other requests raise
@@ -10,9 +10,7 @@ After a crash in between, the machine waits with an unchanged disk.
 """
 
 from collections.abc import Awaitable, Callable
-from contextlib import suppress
 from datetime import timedelta
-from typing import TypeVar
 
 import trio
 from attrs import evolve
@@ -22,14 +20,12 @@ from provd.cluster.ssh.temporary_key import KEY_LIVES
 from provd.cluster.status.member_machines import MemberMachines
 from provd.config.provisioning import Config
 from provd.config.server_types import ServerType, ServerTypes
-from provd.deprecated.running_operations import answer_token
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.errors import CannotInstall, Invalid, MachineRefused, StoreError
+from provd.domain.errors import CannotInstall, Invalid, MachineRefused
 from provd.domain.hosts import CLOCK_TOLERANCE, Host, HostId, Mac
 from provd.domain.lifecycle import Boots, Fact, State
 from provd.domain.machines.identity import best_label
 from provd.domain.machines.machine_contacts import Contact, Hop
-from provd.domain.operations import Operation
 from provd.domain.text import wording
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
@@ -41,21 +37,19 @@ from provd.installer.first_boot import build_first_boot_script
 from provd.installer.plan import make_plan
 from provd.installer.reports import (
     SystemInfo,
-    parse_install_report,
-    parse_phone_home,
     parse_system_info,
-    report_token,
 )
-from provd.operations.hardware_history import record_hardware
 from provd.operations.machines.active_host import (
     ActiveHost,
     active_host,
     authenticated_host,
     registered_host,
 )
-from provd.operations.machines.disk_reports import DiskReports, wrong_disks
+from provd.operations.machines.disk_reports import DiskReports
 from provd.operations.machines.guest_check import GuestCheck
 from provd.operations.machines.identity_check import MachineIdentity
+from provd.operations.machines.machine_tokens import MachineTokens, answer_context
+from provd.operations.machines.new_system_reports import NewSystemReports
 from provd.operations.runner import Operations
 from provd.store import hosts, operations
 from provd.store.database import now
@@ -65,8 +59,6 @@ from provd.store.operations import ServedAnswer
 from provd.system.keys import Seal
 from provd.system.rate_limit import RateLimit
 
-T = TypeVar("T")
-
 RESEND_FOR = timedelta(minutes=2)
 RESEND_TIMES = 3
 """The response can get lost. The installer requests it once, but an operator can restart it."""
@@ -74,11 +66,6 @@ RESEND_TIMES = 3
 SCRIPT_FOR = timedelta(minutes=5)
 """How long after the answer file the installer can download the first-boot script. It does so at once, and
 shows the URL on its console."""
-
-NO_KEYS = (
-    "the installer's report has no SSH host keys, so it could not read the new system, which may not boot. "
-    "Check the machine's screen. With ZFS, the usual cause is another disk with a pool rpool"
-)
 
 
 class InstallerRequests:
@@ -114,8 +101,9 @@ class InstallerRequests:
         self.identity = MachineIdentity(fleet, config.server.public_url, other_sender, members)
         self.disks = disks
         self._parsers = trio.CapacityLimiter(1)
-
-    # --- the installer ---
+        """One thread parses untrusted JSON, so that any number of large bodies cannot block the daemon."""
+        self.tokens = MachineTokens(fleet, seal)
+        self.reports = NewSystemReports(fleet, runner, self.tokens, disks, heard, self._parsers)
 
     async def answer(self, body: bytes, address: str, authorization: str | None = None) -> bytes:
         """The answer file for the machine that sent `body`. The installer is no longer offered when this
@@ -124,7 +112,7 @@ class InstallerRequests:
         New installers send the token from the ISO of the operation in `authorization`. Raises `BadDocument`,
         and `MachineRefused` if the machine is not waiting for an installation.
         """
-        machine = await self._parse(parse_system_info, body)
+        machine = await trio.to_thread.run_sync(parse_system_info, body, limiter=self._parsers)
         host = registered_host(self._fleet, [link.mac for link in machine.links])
         if host is None:
             for link in machine.links[:1]:
@@ -187,8 +175,8 @@ class InstallerRequests:
                 machine,
                 boot_mac=host.mac,
                 webhook_url=f"{api}/installed",
-                webhook_token=self._machine_token(operation),
-                first_boot_url=f"{api}/first-boot-script?token={self._script_token(operation).reveal()}",
+                webhook_token=self.tokens.machine(operation),
+                first_boot_url=f"{api}/first-boot-script?token={self.tokens.script(operation).reveal()}",
                 fingerprint=server.fingerprint,
                 disks=selection,
             )
@@ -225,7 +213,7 @@ class InstallerRequests:
             operations.keep_answer(
                 change.db,
                 operation.id,
-                sealed=self._seal.seal(answer.encode(), _answer_context(operation)),
+                sealed=self._seal.seal(answer.encode(), answer_context(operation)),
                 address=address,
                 machine=machine.digest,
                 management_mac=nic,
@@ -255,7 +243,7 @@ class InstallerRequests:
             change.fact(active.host.id, Fact.ANSWER_SENT, "the same answer sent once more")
 
         await self._fleet.change(count)
-        return self._seal.open(served.sealed, _answer_context(operation))
+        return self._seal.open(served.sealed, answer_context(operation))
 
     def first_boot_script(self, host_id: HostId, token: Secret, address: str) -> bytes:
         """The first-boot script, which the installer downloads before it changes the disk.
@@ -263,7 +251,7 @@ class InstallerRequests:
         It contains the machine token, so it is sent only to the address that got the answer file, for a short
         time.
         """
-        active = authenticated_host(self._fleet, host_id, token, self._script_token)
+        active = authenticated_host(self._fleet, host_id, token, self.tokens.script)
         answer = self._fleet.store.read(lambda db: operations.answer(db, active.operation.id))
         key = self._fleet.store.read(lambda db: operations.key(db, active.operation.id))
         if (
@@ -282,7 +270,7 @@ class InstallerRequests:
         )
         return build_first_boot_script(
             phone_home_url=f"{self._config.server.public_url}/api/hosts/{host_id}/phone-home",
-            token=self._machine_token(active.operation),
+            token=self.tokens.machine(active.operation),
             public_key_line=key.public_line,
             key_expires=answer.at + KEY_LIVES,
             gpu=self._server_type(active.host).gpu,
@@ -291,129 +279,8 @@ class InstallerRequests:
             ssh_port=self._config.ssh.port,
         )
 
-    async def installed(self, host_id: HostId, token: Secret, body: bytes) -> None:
-        """The installer's report with the SSH host keys of the new system.
-
-        Since PVE 9.2 the token is in the report, before that in the URL.
-        """
-        token = token or await self._parse(report_token, body)
-        active = authenticated_host(self._fleet, host_id, token, self._machine_token)
-        report = await self._parse(parse_install_report, body)
-        wanted = self._fleet.store.read(lambda db: operations.management_mac(db, active.operation.id))
-        selection = self._fleet.store.read(lambda db: self.disks.selection(db, active))
-        found = selection.installed(report.disks).disks
-        disks = tuple(evolve(disk, contents=None, root_pool=()) for disk in found)
-        names_disks = any(disk.system for disk in disks)
-
-        def write(change: Change) -> Host:
-            before = hosts.get(change.db, host_id).state
-            host = change.fact(
-                host_id,
-                Fact.INSTALL_REPORTED,
-                f"installed as {one_line(report.fqdn)}; {len(report.host_keys)} SSH host keys pinned",
-            )
-            if before is not host.state:
-                hosts.set_host_keys(change.db, host_id, report.host_keys)
-                hardware.update(
-                    change.db,
-                    host_id,
-                    lambda known: evolve(
-                        known,
-                        disks=disks,
-                        processor=report.processor,
-                        secure_boot=report.secure_boot,
-                    ),
-                    change.at,
-                )
-                identities.update(change.db, host_id, lambda known: known.after_installation(report.disks))
-                if not report.host_keys:
-                    change.note(
-                        NewActivity(
-                            event=Event.DISKS_UNREADABLE,
-                            message=NO_KEYS,
-                            level=Level.WARNING,
-                            host_id=host_id,
-                        )
-                    )
-                if not names_disks:
-                    change.note(
-                        NewActivity(
-                            event=Event.DISKS_UNVERIFIED,
-                            message="the installer's report does not say which disks it has erased",
-                            level=Level.WARNING,
-                            host_id=host_id,
-                        )
-                    )
-            return host
-
-        host = await self._fleet.change(write)
-        self._report(host, Hop.REPORT, "the installer has finished")
-        managed = report.management.mac if report.management is not None else None
-        if names_disks and (error := wrong_disks(selection, report.disks)):
-            await self._runner.fail(active.operation.id, error)
-        elif managed is not None and wanted is not None and managed != wanted:
-            await self._runner.fail(
-                active.operation.id,
-                CannotInstall(
-                    f"The system was installed, but its management interface is {managed} instead of "
-                    f"{wanted}. With DHCP, the installer takes the one that has the default route.",
-                    advice=[
-                        f"Set a static address, or connect only {wanted} to a network with a gateway. Then "
-                        "rebuild the host."
-                    ],
-                ),
-            )
-
-    # --- the new system ---
-
-    async def phoned_home(self, host_id: HostId, token: Secret, body: bytes) -> None:
-        """The report of the first-boot script, with the address of the new system."""
-        active = authenticated_host(self._fleet, host_id, token, self._machine_token)
-        call = await self._parse(parse_phone_home, body)
-
-        def write(change: Change) -> None:
-            before = hosts.get(change.db, host_id).state
-            host = change.fact(host_id, Fact.PHONED_HOME, f"the new system reported from {call.ip}")
-            if before is host.state:
-                return
-            hosts.set_address(change.db, host_id, call.ip, call.hardware_id, call.memory_mib)
-            if host.options.address is not None and host.options.address.cidr.ip == call.ip:
-                hosts.use_address(change.db, host_id, change.at)
-            record_hardware(
-                change,
-                host_id,
-                lambda known: evolve(known, memory_mib=call.memory_mib, firmware=call.firmware),
-            )
-            # Keep the keys reported by the installer. These are for a lost report, or one without keys.
-            if before is State.INSTALLING or not hosts.host_keys(change.db, host_id):
-                hosts.set_host_keys(change.db, host_id, call.host_keys)
-
-        await self._fleet.change(write)
-        self._report(active.host, Hop.PHONE_HOME, "the new system reported", str(call.ip))
-
-    async def _parse(self, parser: Callable[[bytes], T], body: bytes) -> T:
-        """Parse untrusted JSON in a thread, so that any number of large bodies cannot block the daemon."""
-        return await trio.to_thread.run_sync(parser, body, limiter=self._parsers)
-
-    # --- tokens and states ---
-
     def _report(self, host: Host, hop: Hop, message: str, address: str = "") -> None:
         self._heard(Contact(mac=host.mac, hop=hop, message=message, address=address))
-
-    def _machine_token(self, operation: Operation) -> Secret:
-        """Authenticates reports of the machine that got the answer file."""
-        return self._token(operation, "machine")
-
-    def _script_token(self, operation: Operation) -> Secret:
-        """Authenticates only the download of the first-boot script."""
-        return self._token(operation, "first-boot-script")
-
-    def _token(self, operation: Operation, purpose: str) -> Secret:
-        served = self._fleet.store.read(lambda db: operations.answer(db, operation.id))
-        with suppress(StoreError):  # The sealing key was lost.
-            if served and (old := answer_token(self._seal.open(served.sealed, _answer_context(operation)))):
-                return old
-        return self._seal.token(f"operations/{operation.id}/{purpose}")
 
     def _may_be_answered(self, host: Host, state: State) -> bool:
         """Whether the host is in `state` and its operation has not ended."""
@@ -461,7 +328,3 @@ def route_warning(machine: SystemInfo, wanted: Mac, asked_from: Mac | None) -> s
 def describe_machine(machine: SystemInfo) -> str:
     release = wording.release(machine.release)
     return one_line(f"{machine.dmi.product_name or 'a machine'}, {machine.product} {release}")
-
-
-def _answer_context(operation: Operation) -> str:
-    return f"operations/{operation.id}/answer"

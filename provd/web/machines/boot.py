@@ -53,13 +53,13 @@ def blueprint(
 
     @machines.post("/api/hosts/<id:host_id>/installed")
     async def installed(host_id: int) -> Response:
-        await installer_requests.installed(HostId(host_id), _token(), await received())
+        await installer_requests.reports.installed(HostId(host_id), _token(), await received())
         # Installers since PVE 9.2 accept only 200 and 201 as success.
         return _text("noted\n", "text/plain")
 
     @machines.post("/api/hosts/<id:host_id>/phone-home")
     async def phone_home(host_id: int) -> Response:
-        await installer_requests.phoned_home(HostId(host_id), _token(), await received())
+        await installer_requests.reports.phoned_home(HostId(host_id), _token(), await received())
         return _text("welcome\n", "text/plain")
 
     return machines

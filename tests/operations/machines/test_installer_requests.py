@@ -332,7 +332,7 @@ async def test_fails_if_the_installer_selected_another_nic(parts: Parts) -> None
     answer = await parts.installer_requests.answer(body, "192.0.2.9")
     order = check_answer(answer.decode(), "9.2", tower)
     report = install_report(order, tower, "9.2", machine_id="", host_keys={})
-    await parts.installer_requests.installed(host.id, token_in(answer), json.dumps(report).encode())
+    await parts.installer_requests.reports.installed(host.id, token_in(answer), json.dumps(report).encode())
     assert parts.fleet.host(host.id).state is State.FAILED
     [over] = parts.store.read(lambda db: operations.latest(db, 9))
     assert f"its management interface is {tower.nics[0].mac} instead of {MAC}" in over.detail
@@ -360,13 +360,13 @@ async def test_a_token_is_valid_for_one_host_and_operation(parts: Parts) -> None
     assert token.reveal().encode() in parts.installer_requests.first_boot_script(host.id, script, "192.0.2.9")
     for host_id, wrong in ((other.id, token), (host.id, script), (host.id, Secret("")), (HostId(99), token)):
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.installed(host_id, wrong, b"{}")
+            await parts.installer_requests.reports.installed(host_id, wrong, b"{}")
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.installed(
+            await parts.installer_requests.reports.installed(
                 host_id, Secret(""), json.dumps({"token": wrong.reveal()}).encode()
             )
         with pytest.raises(MachineRefused):
-            await parts.installer_requests.phoned_home(host_id, wrong, b"{}")
+            await parts.installer_requests.reports.phoned_home(host_id, wrong, b"{}")
     for host_id, wrong in ((other.id, script), (host.id, token), (host.id, Secret("")), (HostId(99), script)):
         with pytest.raises(MachineRefused):
             parts.installer_requests.first_boot_script(host_id, wrong, "192.0.2.9")
@@ -438,7 +438,7 @@ async def test_the_report_needs_a_token(parts: Parts, release: str) -> None:
     report = json.loads(installed_report("/dev/nvme0n1"))
     if "auth-token" in webhook:
         report["token"] = webhook["auth-token"]
-    await parts.installer_requests.installed(host.id, in_url, json.dumps(report).encode())
+    await parts.installer_requests.reports.installed(host.id, in_url, json.dumps(report).encode())
     assert parts.fleet.host(host.id).state is State.INSTALLED
 
 
@@ -466,7 +466,7 @@ async def test_a_host_without_an_answer_accepts_no_token(parts: Parts) -> None:
     host = await start_rebuild(parts)
     operation = parts.store.read(lambda db: operations.active_on(db, host.id))
     assert operation is not None
-    for token in (Secret(""), parts.installer_requests._script_token(operation)):
+    for token in (Secret(""), parts.installer_requests.tokens.script(operation)):
         with pytest.raises(MachineRefused):
             parts.installer_requests.first_boot_script(host.id, token, "192.0.2.9")
 
@@ -477,9 +477,9 @@ async def test_an_invalid_report_changes_nothing(parts: Parts) -> None:
     token = token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
     for body in (b"", b"[]", b'{"fqdn": 7}', b"\xff"):
         with pytest.raises(BadDocument):
-            await parts.installer_requests.installed(host.id, token, body)
+            await parts.installer_requests.reports.installed(host.id, token, body)
         with pytest.raises(BadDocument):
-            await parts.installer_requests.phoned_home(host.id, token, body)
+            await parts.installer_requests.reports.phoned_home(host.id, token, body)
     assert parts.fleet.host(host.id).state is State.INSTALLING
 
 
@@ -519,7 +519,7 @@ async def test_stores_the_reported_hardware(parts: Parts) -> None:
     assert asked is not None
     assert (asked.hardware.product, asked.hardware.links) == ("NUC", (Link("enp2s0", MAC),))
     assert asked.hardware.disks is None
-    await parts.installer_requests.installed(host.id, token, installed_report("/dev/nvme0n1"))
+    await parts.installer_requests.reports.installed(host.id, token, installed_report("/dev/nvme0n1"))
     (operation,) = parts.store.read(operations.active)
     await parts.operations.cancel(operation.id, "a test")
 
@@ -547,11 +547,11 @@ async def test_reports_other_hardware_than_before(parts: Parts, monkeypatch: pyt
     for memory, disks in ((32_029, ["/dev/sda"]), (15_893, ["/dev/sda", "/dev/sdb"])):
         await parts.boot_scripts.script(str(MAC), "192.0.2.9", None)
         token = token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
-        await parts.installer_requests.installed(host.id, token, installed_report(*disks))
+        await parts.installer_requests.reports.installed(host.id, token, installed_report(*disks))
         report = json.loads(first_boot_report(host, "127.0.0.1"))
         assert told() == []
         body = json.dumps(report | {"memory_mib": memory}).encode()
-        await parts.installer_requests.phoned_home(host.id, token, body)
+        await parts.installer_requests.reports.phoned_home(host.id, token, body)
         (operation,) = parts.store.read(operations.active)
         await parts.operations.cancel(operation.id, "a test")
         await parts.operations.start(host.id, Kind.REBUILD, "a test")
@@ -564,8 +564,8 @@ async def test_only_the_first_report_sets_the_address(parts: Parts) -> None:
     """Later ones, also with other host keys, are only logged."""
     host = await start_rebuild(parts)
     token = token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
-    await parts.installer_requests.phoned_home(host.id, token, first_boot_report(host, "192.0.2.21"))
-    await parts.installer_requests.phoned_home(host.id, token, first_boot_report(host, "192.0.2.66"))
+    await parts.installer_requests.reports.phoned_home(host.id, token, first_boot_report(host, "192.0.2.21"))
+    await parts.installer_requests.reports.phoned_home(host.id, token, first_boot_report(host, "192.0.2.66"))
     assert parts.fleet.host(host.id).ip == ip_address("192.0.2.21")
     assert parts.store.read(lambda db: hosts.host_keys(db, host.id)) == (HOST_KEY,)
 
@@ -576,9 +576,9 @@ async def test_the_first_boot_report_adds_missing_host_keys(parts: Parts, report
     host = await start_rebuild(parts)
     token = token_in(await parts.installer_requests.answer(posted(MAC), "192.0.2.9"))
     if reported:
-        await parts.installer_requests.installed(host.id, token, installed_report("/dev/nvme0n1"))
+        await parts.installer_requests.reports.installed(host.id, token, installed_report("/dev/nvme0n1"))
         assert parts.fleet.host(host.id).state is State.INSTALLED
-    await parts.installer_requests.phoned_home(host.id, token, first_boot_report(host, "192.0.2.21"))
+    await parts.installer_requests.reports.phoned_home(host.id, token, first_boot_report(host, "192.0.2.21"))
     assert parts.store.read(lambda db: hosts.host_keys(db, host.id)) == (HOST_KEY,)
 
 
