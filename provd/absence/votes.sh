@@ -12,7 +12,8 @@ if has_qdevice; then
         echo "route $host"
         for address in $(timeout 5 getent ahosts "$host" | awk '{ print $1 }' | sort -u); do
             echo "route $address"
-            ip route get "$address" | sed -n 's/.* via \(inet6 \)\{0,1\}\([^ ]*\).*/route \2/p'
+            way="$(ip route get "${address%\%*}")" || [ $? = 2 ] || exit 1 # With 2, the kernel has no route.
+            echo "$way" | sed -n 's/.* via \(inet6 \)\{0,1\}\([^ ]*\).*/route \2/p'
         done
     fi
 fi

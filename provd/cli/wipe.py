@@ -138,7 +138,12 @@ def certificate(client: Client, operation: str, output: str) -> None:
         }
     )
     rows = [
-        (described(disk), disk["state"], disk["method"], disk["verification"] or disk["detail"])
+        (
+            described(disk),
+            disk["state"],
+            disk["method"],
+            "; ".join(filter(None, [disk["verification"], disk["detail"]])),
+        )
         for disk in found["disks"]
     ]
     print_table(

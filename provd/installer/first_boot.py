@@ -86,12 +86,12 @@ def fill(template: str, values: Mapping[str, str]) -> str:
 
 
 # SSH answers long before the boot ends with pve-guests. After a join, that would start the node's guests
-# before their storages and networks are there.
+# before their storages and networks are there. A systemd that does not answer may still boot.
 _RESTART = """\
 if [ -e "${PROVD_ROOT:-}/run/provd-restart-wanted" ]; then
     echo restarting
     systemctl reboot
-elif systemctl list-jobs --no-legend pve-guests.service | grep -q pve-guests; then
+elif ! jobs="$(systemctl list-jobs --no-legend pve-guests.service)" || echo "$jobs" | grep -q pve-guests; then
     echo booting
 fi
 """
@@ -110,7 +110,8 @@ async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
         state = ""
         try:
             async with ssh.open() as session:
-                if not (state := (await session.run(restart_command())).stdout.strip()):
+                done = await session.run(restart_command())
+                if not (state := done.stdout.strip()) and done.exit_status == 0:
                     return
         except (AuthRefused, HostKeyMismatch):
             raise

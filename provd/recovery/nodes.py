@@ -15,7 +15,7 @@ import trio
 from provd.cluster.api.member import Member
 from provd.cluster.api.root_shell import run_as_root
 from provd.cluster.ssh.shell import shell
-from provd.domain.errors import OutsideFailed, SshFailed
+from provd.domain.errors import ClusterFailed, OutsideFailed, SshFailed
 from provd.domain.text.wording import size
 from provd.profile.restore.stock import COPIES
 from provd.recovery.copy_file import HEAD_BYTES, NAME, outdated
@@ -69,6 +69,8 @@ async def list_copies(session: Session) -> dict[str, int]:
 async def read_heads(root: Member) -> list[bytes]:
     """The start of each copy, newest first. It needs only root's password, and no quorum."""
     done = await run_as_root(root, _command("heads", str(HEAD_BYTES)))
+    if done.exit_status != 0:
+        raise ClusterFailed(f"{root.node_name} could not list {DIRECTORY}. Try another node, or a file")
     return [b64decode(f"{head}==") for head in re.findall(r"head:([A-Za-z0-9+/]*)", done.stdout)]
 
 

@@ -10,7 +10,8 @@ case "$action" in
         [ ! -e "$directory" ] || find "$directory" -maxdepth 1 -type f -name 'provd-*.copy' -printf '%f %s\n'
         ;;
     heads) # The first $1 bytes of the newest ones, in one line.
-        for file in $(find "$directory" -name 'provd-*.copy' -printf '%f\n' 2>/dev/null | sort -r | head -n 12); do
+        names="$([ ! -e "$directory" ] || find "$directory" -name 'provd-*.copy' -printf '%f\n')"
+        for file in $(echo "$names" | sort -r | head -n 12); do
             printf ' head:%s' "$(head -c "$1" "$directory/$file" | base64 -w 0)"
         done
         echo

@@ -11,6 +11,7 @@ from provd.absence.away import Away
 from provd.absence.replies import parse_votes, votes_command
 from provd.cluster.status.fencing import Fencing
 from provd.domain.cluster.quorum import RequiredVotes
+from provd.domain.errors import ClusterFailed
 
 read = test_places.read
 SHUTS_DOWN = evolve(RESTART, shuts_down=True)
@@ -70,3 +71,13 @@ async def test_a_node_in_a_guest_goes_away_with_it(read):
     nested = evolve(cluster(3), nodes=(one, evolve(two, links={0: "10.0.0.60"}), three))
     check = found(SHUTS_DOWN, await read(SHUTS_DOWN, ROUTER, cluster=nested, fixed=[100]), "quorum")
     assert (check.final, "pve2 is guest 100" in check.message) == (True, True)
+
+
+async def test_a_route_that_cannot_be_read_is_not_a_direct_one(read):
+    await with_qdevice(read, SHUTS_DOWN, "10.7.0.1")
+    other = read.roots["pve1"]
+    other.program("ip", "echo RTNETLINK answers: Network is unreachable >&2; exit 2")
+    assert parse_votes(await other.run(votes_command())).qdevice_route == ("10.7.0.1",)
+    other.program("ip", "exit 1")
+    with pytest.raises(ClusterFailed):
+        parse_votes(await other.run(votes_command()))

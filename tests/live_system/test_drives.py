@@ -12,7 +12,11 @@ pytestmark = pytest.mark.skipif(BUSYBOX is None, reason="needs busybox-static")
 
 PROGRAMS = r"""
 sleep() { sstat=$final; }
-smartctl() { echo "197 Current_Pending_Sector 0x0012 100 100 000 Old_age Always - $pending"; return $status; }
+smartctl() {
+    echo "${verdict-SMART overall-health self-assessment test result: PASSED}"
+    echo "197 Current_Pending_Sector 0x0012 100 100 000 Old_age Always - $pending"
+    return $status
+}
 hdparm() { [ $1 = -N ] && echo " max sectors   = $hpa" || printf '\tReal max sectors: %s\n' $dco; }
 nvme() {
     case $1 in
@@ -50,11 +54,12 @@ def test_only_present_smart_problems_fail_a_disk(status, pending, fails):
         ("1000/1000, HPA is disabled", 1, ""),
         ("1000/1000, HPA is disabled", "", ""),
         ("3907029168/3907029168, HPA is disabled", 2**64 - 2**32 + 3907029168, ""),
-        ("1000/1(1000?), HPA setting seems invalid", 1000, ""),
+        ("1000/1(1000?), HPA setting seems invalid", 1000, "unknown"),
+        ("", "", "unknown"),
     ],
 )
 def test_hidden_areas(hpa, dco, found):
-    assert output("hidden_area x", hpa=hpa, dco=dco) == found
+    assert output("hidden_area x || echo unknown", hpa=hpa, dco=dco) == found
 
 
 @pytest.mark.parametrize(("flbas", "index"), [("0", 0), ("0x4", 4), ("0x21", 17)])
@@ -84,3 +89,16 @@ def test_a_drive_with_a_detached_namespace_does_not_erase_itself(method):
 @pytest.mark.parametrize("method", ["sanitize_nvme", "format_nvme"])
 def test_an_empty_field_of_a_drive_is_not_zero(method):
     assert output(f"{method} x check || echo no", sanicap="", format="") == "no"
+
+
+@pytest.mark.parametrize(
+    ("status", "verdict", "found"),
+    [
+        (1, "Unknown USB bridge", "unknown"),
+        (2, "", "unknown"),
+        (0, "", "unknown"),
+        (4, "SMART Health Status: OK", ""),
+    ],
+)
+def test_a_drive_without_a_verdict_is_neither_healthy_nor_failing(status, verdict, found):
+    assert output("health_problem x || echo unknown", status=status, verdict=verdict, pending=0) == found

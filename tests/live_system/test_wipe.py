@@ -262,3 +262,15 @@ def test_a_drive_that_only_pretends(machine: Machine) -> None:
     assert machine.run(provd) == 3
     assert provd.last == {"sda": "erased 100 overwrite"}
     assert file.read_bytes() == bytes(SIZE)
+
+
+@pytest.mark.parametrize(
+    ("vendor", "doubt"), [("ATA", ": it is unknown whether the drive hides sectors"), ("QEMU", "")]
+)
+def test_a_drive_that_does_not_tell_its_real_size(machine, vendor, doubt):
+    machine.add_disk("sda", writable=False)
+    (machine.root / "sys/block/sda/device/vendor").write_text(vendor)
+    machine.add_program("hdparm", "exit 5")
+    (machine.root / "tasks/result.sh").write_text(". /disks.sh; set_erased sda overwrite")
+    assert machine.run(Provd(""), "result") == 0
+    assert (machine.root / "tmp/states/sda").read_text() == f"sda erased 100 overwrite{doubt}\n"

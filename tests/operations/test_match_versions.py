@@ -106,3 +106,13 @@ async def test_the_network_cards_are_secured_before_the_restart(context, monkeyp
     monkeypatch.setattr(set_up.first_boot, "restart_if_needed", restart)
     await set_up.RESTART.do(context)
     assert context.log().splitlines()[:2] == ["restarting", "removed a blacklist"]
+
+
+async def test_nothing_is_installed_without_the_list_of_versions(context):
+    context.services.admin.versions.return_value = NEWER
+    packages.offer_updates(context.machine.root, [("pve-qemu-kvm", "10.1.2-3", "11.0.0-1")])
+    context.machine.program("apt-cache", '[ "$1" != madison ]')
+    before = context.machine.read("var/lib/dpkg/status")
+    with pytest.raises(Incomplete, match="could not list the available versions"):
+        await MATCH.do(context)
+    assert context.machine.read("var/lib/dpkg/status") == before

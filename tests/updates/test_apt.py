@@ -186,3 +186,8 @@ def test_a_restart_needs_a_quorum_without_the_member(online, qdevice, away, allo
         qdevice_online=bool(qdevice),
     )
     assert quorum_without(cluster, "pve0", (), away, can_lower_expected=False).allows_change is allowed
+
+
+async def test_a_failed_audit_is_no_clean_one(node):
+    node.program("dpkg", '[ "$1" != --audit ] || exit 2')
+    assert "dpkg --audit failed" in (await read(node)).apt_errors

@@ -105,7 +105,10 @@ fi
 status=0
 if [ -d "$nodes/$name" ]; then
     grep -qs '"mode":"maintenance"' "$nodes/$name/lrm_status" || rm -f "$nodes/$name/lrm_status"
-    guests="$(ls "$nodes/$name/qemu-server" "$nodes/$name/lxc" 2>/dev/null | sed -n 's/\\.conf$//p')"
+    files="$(for d in "$nodes/$name/lxc" "$nodes/$name/qemu-server"; do
+        [ ! -e "$d" ] || ls "$d" || exit
+    done)" || exit 1
+    guests="$(echo "$files" | sed -n 's/\\.conf$//p')"
     if [ -n "$guests" ]; then
         echo "guests" $guests
         status=3

@@ -58,7 +58,7 @@ class WipedDisk:
     percent: int = 0
     method: str = ""
     detail: str = ""
-    """Why it failed."""
+    """Why it failed, or what is unknown although it was erased."""
     started_at: datetime | None = None
     ended_at: datetime | None = None
 
@@ -82,15 +82,16 @@ class WipedDisk:
         return Disk(device=self.device, model=self.model, serial=self.serial).described
 
     def after(self, state: DiskState, percent: int, text: str, at: datetime) -> "WipedDisk":
-        """After a report of the machine. `text` is the method, or why it failed."""
+        """After a report of the machine. `text` is why it failed, or the method and perhaps a doubt."""
         if self.state in OVER or (self.state, self.percent) == (state, percent):
             return self
+        method, _, doubt = text.partition(": ")
         return evolve(
             self,
             state=state,
             percent=percent,
-            method=self.method if state in (DiskState.WAITING, DiskState.FAILED) else text,
-            detail=text if state is DiskState.FAILED else "",
+            method=self.method if state in (DiskState.WAITING, DiskState.FAILED) else method,
+            detail=text if state is DiskState.FAILED else doubt,
             started_at=self.started_at or (at if state is not DiskState.WAITING else None),
             ended_at=at if state in OVER else None,
         )

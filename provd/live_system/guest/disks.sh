@@ -60,12 +60,13 @@ set_state() {
 
 # set_erased NAME METHOD
 set_erased() {
-    hidden=
-    [ "$(text "/sys/block/$1/device/vendor")" != ATA ] || hidden=$(hidden_area "/dev/$1")
+    hidden= doubt=
+    [ "$(text "/sys/block/$1/device/vendor")" != ATA ] || hidden=$(hidden_area "/dev/$1") ||
+        doubt=": it is unknown whether the drive hides sectors"
     if [ -n "$hidden" ]; then
         set_state "$1" failed 100 "$2: the visible sectors are erased, but $hidden may still have data"
     else
-        set_state "$1" erased 100 "$2"
+        set_state "$1" erased 100 "$2$doubt"
     fi
 }
 

@@ -174,6 +174,8 @@ def _after(disk: WipedDisk, line: str, at: datetime) -> WipedDisk:
     percent, _, text = rest.partition(" ")
     if disk.state is DiskState.KEPT or state not in REPORTED or not percent.isdecimal():
         return disk
+    if REPORTED[state] is DiskState.ERASED and not text:  # The certificate would make up a method.
+        return disk
     return disk.after(REPORTED[state], min(int(percent[:4]), 100), one_line(text, 200), at)
 
 
@@ -189,7 +191,8 @@ def _progress_message(old: WipedDisk, new: WipedDisk) -> str | None:
         case DiskState.VERIFYING:
             return f"verifying {new.device}"
         case DiskState.ERASED:
-            return f"erased {new.described}: {new.method}, verified by samples"
+            doubt = f", but {new.detail}" if new.detail else ""
+            return f"erased {new.described}: {new.method}, verified by samples{doubt}"
         case DiskState.FAILED:
             return f"{new.described} was not erased: {new.detail}"
     return None

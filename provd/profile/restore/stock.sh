@@ -144,7 +144,7 @@ walk_all "$@" | awk -v work="$d/.." -v orphans="$orphans" -v whole="$seconds" -v
 
 if [ -s "$d/../suspects" ]; then
     timeout "$seconds" md5sum --check --quiet "$d/../suspects" >"$d/../checked" 2>"$d/../complaints"
-    [ $? != 124 ] || echo checksums >>"$d/unmeasured"
+    case $? in 0 | 1) ;; 124) echo checksums >>"$d/unmeasured" ;; *) echo "md5sum was interrupted" >>"$d/errors" ;; esac
     grep -v -e ': WARNING: ' -e ': Is a directory$' "$d/../complaints" >>"$d/errors"
     sed -n 's/: FAILED\( open or read\)\?$//p' "$d/../checked" |
         xargs -r -d '\n' stat --printf 'm %s 1 - %n\0' -- >>"$d/stock" 2>>"$d/errors"

@@ -192,7 +192,8 @@ network() {
     active_lines "$r/etc/hosts" | awk -v name="$(first_line "$r/etc/hostname")" '
         { sub(/#.*/, ""); for (i = 2; i <= NF; i++) if ($i == name || index($i, name ".") == 1) print "own", $1 }'
     echo "${SSH_CONNECTION:-}" | awk 'NF == 4 { print "reached", $3 }'
-    ip -4 route show default 2>/dev/null | awk '$2 == "via" { print "gateway", $3, $5 }'
+    routes="$(ip -4 route show default)" || echo "unread the routes"
+    printf '%s\n' "$routes" | awk '$2 == "via" { print "gateway", $3, $5 }'
     for port in "$r"/sys/class/net/*/brif/*; do
         bridge="${port%/brif/*}" port="${port##*/}"
         case "$port" in \* | tap* | veth* | fwpr* | fwln*) continue ;; esac

@@ -40,7 +40,7 @@ class WipedDiskView(TypedDict):
     verification: str
     """How provd knows that it is empty."""
     detail: str
-    """Why it was not erased."""
+    """Why it was not erased, or what is unknown although it was."""
     started_at: Time | None
     ended_at: Time | None
 

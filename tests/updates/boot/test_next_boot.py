@@ -271,3 +271,9 @@ async def test_what_cannot_be_read_is_never_ok(node):
     for reply in ("end\n", f"running {OLD}\nchoice {NEW} newest\n"):
         with pytest.raises(ClusterFailed):
             parse_next_boot(Completed(0, reply, ""))
+
+
+async def test_routes_that_cannot_be_read_are_unknown(node):
+    node.put("etc/network/interfaces", INTERFACES)
+    node.program("ip", '[ "$2" != route ]')
+    assert (await read_next_boot(node.run)).unread == ("the routes",)

@@ -17,7 +17,7 @@ fail() {
 }
 
 test_disk() {
-    problem=$(health_problem "$1")
+    problem=$(health_problem "$1") || unknown="$unknown $1"
     [ -z "$problem" ] || fail "$1 is failing: $problem"
     mib=$(($(cat "/sys/block/${1##*/}/size") / 2048))
     sample=0
@@ -50,10 +50,11 @@ test_memory() {
 inspect read-only
 [ -n "$disks" ] || disks=$(list_disks | sed 's|^|/dev/|')
 [ -n "$disks" ] || fail "found no disk to test. If the installer finds one, rebuild without the hardware test"
+unknown=
 for disk in $disks; do
     progress "testing the disk $disk"
     test_disk "$disk"
 done
 test_memory
-progress "memory and disks passed their tests"
+progress "memory and disks passed their tests${unknown:+, but the SMART health is unknown for$unknown}"
 . /tasks/install.sh

@@ -54,7 +54,7 @@ def drivers(system: Settings) -> Sequence[Driver]:
             package=package.removeprefix("-").partition(",")[0],
             kernels=frozenset(kernels.split(",")),
             modules=module_names(modules),
-            rivals=None if rivals == "?" else module_names(rivals),
+            rivals=None if rivals in ("?", "") else module_names(rivals),
         )
         for name, package, kernels, modules, rivals in system.rows("provd/drivers", 5)
         if _NAME.fullmatch(name) and kernels != "-"
