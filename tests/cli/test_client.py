@@ -42,8 +42,8 @@ def response(status: int, kind: str, body: str) -> bytes:
     [
         (response(502, "application/json", '{"detail": "the cluster is away"}'), Failed, "The cluster is"),
         (response(502, "text/html", "<h1>Bad</h1>"), Unreachable, "the proxy in front of it answered 502"),
-        (response(421, "text/plain", MISDIRECTED), Failed, "Provd does not accept this host name."),
-        (response(404, "text/html", "<h1>Not Found</h1>"), Failed, "Provd answered 404"),
+        (response(421, "text/plain", MISDIRECTED), Failed, "provd does not accept this host name."),
+        (response(404, "text/html", "<h1>Not Found</h1>"), Failed, "provd answered 404"),
         (b"", Unreachable, "does not respond"),
         (b"SSH-2.0-OpenSSH\r\n", Unreachable, "does not respond"),
     ],

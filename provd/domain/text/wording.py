@@ -6,8 +6,8 @@ UNITS = ((1 << 30, "GiB"), (1 << 20, "MiB"), (1 << 10, "KiB"))
 
 
 def capitalized(sentence: str) -> str:
-    """With a capital letter at the start, unless it begins with a name like pve3."""
-    is_name = any(letter.isdigit() for letter in sentence.partition(" ")[0])
+    """With a capital letter at the start, unless it begins with a name like pve3 or provd."""
+    is_name = sentence.startswith("provd") or any(letter.isdigit() for letter in sentence.partition(" ")[0])
     return sentence if is_name else sentence[:1].upper() + sentence[1:]
 
 

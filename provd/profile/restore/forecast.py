@@ -48,8 +48,7 @@ class Item:
 
     @property
     def heading(self) -> str:
-        title = self.title if self.title.startswith("provd") else wording.capitalized(self.title)
-        return title + (f" ({wording.size(self.size)})" if self.size else "")
+        return wording.capitalized(self.title) + (f" ({wording.size(self.size)})" if self.size else "")
 
     def __str__(self) -> str:
         return self.heading + (f": {shown(self.names)}" if self.names and not self.is_usual else "")
