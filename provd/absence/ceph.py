@@ -12,8 +12,9 @@ from provd.profile.ceph_health import read_status
 from provd.profile.scripts import Run
 
 REMOVE_FIRST = (
-    "First remove its OSDs and services from Ceph. Mark each OSD as out, and destroy it only when "
-    "`ceph osd safe-to-destroy ID` agrees. That needs as many other nodes with OSDs as a pool has copies."
+    "First remove its OSDs and services from Ceph. Mark each OSD as out, and stop and destroy it only when "
+    "`ceph osd safe-to-destroy ID` agrees. That needs as many other nodes with OSDs as a pool has copies. "
+    "With fewer, or with its only monitor, see `provd manual cluster-types`."
 )
 
 
@@ -68,7 +69,9 @@ def ceph(absence: Absence, facts: AbsenceFacts) -> Check | None:
         if facts.others_away and not facts.others_off:
             return waiting(title, f"{message} provd waits until it agrees.")
         advice = f"End the maintenance of {listed(sorted(facts.others_off))}. " * bool(facts.others_off)
-        advice += "Check `ceph status`."
+        advice += (
+            "Check `ceph status`. If it is healthy, it may be too small: see `provd manual cluster-types`."
+        )
         if absence.purpose is Purpose.REBUILD and not absence.is_due:
             advice += " A forced rebuild still waits until Ceph agrees."
         return evolve(blocked(title, message, advice=advice), final=absence.is_due)

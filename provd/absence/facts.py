@@ -18,7 +18,10 @@ from provd.domain.machines.hardware import Disk
 from provd.domain.machines.identity import Identity
 from provd.domain.operations import Guests
 
-AUDITOR = "Give the API token the role PVEAuditor on / with propagation, or enter the root password."
+AUDITOR = (
+    "Give the API token and its user the role PVEAuditor on / with propagation, or enter the root password. "
+    "If provd has no SSH key yet, Connect (`provd cluster connect`) creates the key and such a token."
+)
 
 
 class Purpose(Enum):

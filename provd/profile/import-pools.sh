@@ -62,7 +62,7 @@ unlock() {
                     fail "$dataset stays locked: $said"
                 fi ;;
             "unavailable none") ;;
-            unavailable*) [ "$2" != new ] || say "$dataset stays locked: run zfs load-key" ;;
+            unavailable*) [ "$2" != new ] || say "$dataset stays locked: run zfs load-key $dataset, then zfs mount for each of its file systems" ;;
         esac
     done <<END
 $datasets

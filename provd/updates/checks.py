@@ -17,6 +17,13 @@ RELEASES = {
 }
 """The major version of each package is the release of a product."""
 
+FINISH_PACKAGES = (
+    "Unless apt still runs on the node, run `dpkg --configure -a` there, and then "
+    "`apt-get -f install --no-remove`, even if the first fails. If `dpkg --audit` still lists a package, "
+    "run `apt-get install --reinstall --no-remove PACKAGE`."
+)
+"""dpkg installs no missing dependency, and only a reinstallation repairs a half-unpacked package."""
+
 RESERVE = 512 << 20
 """Bytes that must stay free. dpkg unpacks each file beside the old one, and /etc/pve needs the same disk."""
 KERNEL_BYTES = 160 << 20
@@ -104,11 +111,9 @@ def _apt_advice(found: Updates) -> str:
     if older and not found.is_unfinished:
         return (
             f"A pin makes apt downgrade {older}, which provd never does. Change the pin in "
-            "/etc/apt/preferences.d, or downgrade by hand with `apt-get dist-upgrade`."
+            "/etc/apt/preferences.d, or downgrade by hand with `apt-get install --no-remove PACKAGE=VERSION`."
         )
-    return (
-        "Unless apt still runs there, run `dpkg --configure -a` and `apt-get -f install --no-remove` on it."
-    )
+    return FINISH_PACKAGES
 
 
 def _space(name: str, found: Updates) -> Check:
@@ -127,7 +132,8 @@ def _space(name: str, found: Updates) -> Check:
                 "disk space",
                 f"{name} has {size(place.free)} free in {place.path}, but the update needs "
                 f"{size(needed[place.filesystem])}.",
-                advice="Make room, for example with `apt-get clean` and `apt-get autoremove`.",
+                advice="Make room, for example with `apt-get clean` and `apt-get autoremove`. Read the "
+                "list of the latter before you agree: it can have packages that you still use.",
             )
     # proxmox-boot-tool copies each new kernel before it removes an old one. These partitions are small, so
     # the estimate is the running kernel and a quarter.
@@ -137,7 +143,8 @@ def _space(name: str, found: Updates) -> Check:
             "disk space",
             f"{name} has {size(full.free)} free on the boot partition {full.path}, but the update needs "
             f"{size(copies)}.",
-            advice="Remove old kernels with `apt-get autoremove` or `apt-get purge`, then run "
-            "`proxmox-boot-tool refresh`.",
+            advice="Remove an old kernel of `proxmox-boot-tool kernel list` with `apt-get purge PACKAGE`, "
+            "then run `proxmox-boot-tool refresh`. Keep the running, the newest and a pinned kernel, and "
+            "decline if apt would remove proxmox-ve.",
         )
     return ok("disk space", f"{name} has room for the update.", f"{size(places[PACKAGES].free)} free")

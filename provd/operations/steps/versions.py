@@ -28,7 +28,7 @@ from provd.store.cluster.updates import failed_kernels
 from provd.store.database import now
 from provd.system.ssh import Completed
 from provd.updates import ceiling, commands
-from provd.updates.checks import check_updates
+from provd.updates.checks import FINISH_PACKAGES, check_updates
 from provd.updates.pending import READ_SECONDS
 from provd.updates.replies import parse_updates
 
@@ -214,7 +214,7 @@ async def _prepare_restart(context: Context, failure: Reason | None = None) -> N
     found = parse_updates(await _run(context, commands.read_command(refresh=False)))
     if found.is_unfinished:
         failure = failure or Reason(f"{context.node} has unfinished packages", evidence=found.apt_errors)
-        advice = f"On {context.node}, read /var/log/apt/term.log, and run `dpkg --configure -a`."
+        advice = f"On {context.node}, read /var/log/apt/term.log. {FINISH_PACKAGES}"
         raise UpdateFailed(failure.cause, evidence=failure.evidence, advice=[advice])
     if found.next_kernel not in ("", found.kernel) and not found.kernel_pinned:
         await _keep_drivers(context, found)

@@ -31,8 +31,9 @@ def layout(facts: Facts) -> Check | None:
             "layout",
             f"The installer refuses {_system(plan)} if their sizes differ by more than 10%: "
             f"{' and '.join(disk.detailed for disk in unequal)}.",
-            advice=f"{choose} You can install on the smaller disk, and add the other with `zpool attach` "
-            "afterwards. That erases it, and it needs a boot partition of its own.",
+            advice=f"{choose} You can install on the smaller disk, and make a mirror of that size later, "
+            "which erases the other disk. Give it the same partitions, add the third with `zpool attach`, "
+            "and set the second up with `proxmox-boot-tool`.",
         )
     if old is not None and old.other_partitions and facts.contents:
         return blocked(

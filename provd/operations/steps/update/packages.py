@@ -19,7 +19,7 @@ from provd.store.cluster import schedule, updates
 from provd.store.host_changes import Change
 from provd.system.polling import Pauses
 from provd.updates import commands, download
-from provd.updates.checks import check_updates
+from provd.updates.checks import FINISH_PACKAGES, check_updates
 from provd.updates.replies import Log, parse_log
 
 INSTALL_SECONDS = 3 * 3600.0
@@ -29,7 +29,7 @@ POLL_SECONDS = 5.0
 
 UNFINISHED = "provd has not seen its update succeed. Update it again, which waits until apt has ended."
 RUNS_ON = "If apt has started on {node}, it runs to its end. provd never interrupts it."
-REPAIR = "On {node}, read /var/log/apt/term.log, and run `dpkg --configure -a`. Then update it again."
+REPAIR = f"On {{node}}, read /var/log/apt/term.log. {FINISH_PACKAGES} Then update it again."
 
 
 async def read_updates(context: Context, *, refresh: bool) -> Updates:
