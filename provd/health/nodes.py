@@ -78,9 +78,7 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
         return NodeReport(name=name, host=None, reading=state.reading, health=health)
     last, attempt = updates.report_of(db, host.id), snapshots.last_attempt(db, host.id)
     pending = last.updates if last is not None and isinstance(last.updates, Updates) else None
-    readable = [one.taken_at for one in snapshots.history(db, host.id) if not one.damaged]
-    newest = snapshots.latest(db, host.id)
-    confirmed = attempt.succeeded_at if attempt and newest and not newest.damaged else None
+    readable = [at for at, one in snapshots.dated_history(db, host.id) if not one.damaged]
     return NodeReport(
         name=name,
         host=host,
@@ -88,6 +86,6 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
         health=health,
         pending_updates=pending.count if pending is not None else None,
         needs_restart=pending is not None and bool(pending.restart_expected),
-        saved_at=max(filter(None, [*readable, confirmed]), default=None),
+        saved_at=max(readable, default=None),
         saving=attempt,
     )

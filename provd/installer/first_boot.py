@@ -118,6 +118,8 @@ async def restart_if_needed(context: OperationContext, ssh: HostSsh) -> None:
         except SshFailed:
             pass  # the restart ended the connection
         if not reported and state != "booting":
-            await context.report(Event.HOST_RESTARTED, "restarting once to apply changes to the kernel")
+            await context.report(
+                Event.HOST_RESTARTED, "restarting once, because a package or setting needs it"
+            )
             reported = True
         await pauses.wait()

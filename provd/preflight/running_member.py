@@ -22,7 +22,7 @@ from provd.preflight.preflight import PreflightReport
 from provd.preflight.protection import runs_provd
 from provd.updates.boot.checks import check_next_boot
 from provd.updates.boot.facts import read_next_boot
-from provd.updates.checks import check_updates
+from provd.updates.checks import FINISH_PACKAGES, check_updates
 from provd.updates.pending import READ_SECONDS, PendingUpdates
 
 WITHOUT_RESTART = "Or install the updates without a restart (`--no-restart`)."
@@ -67,8 +67,11 @@ class MemberChecks:
             return await self._restart(_with(found, checks), WITHOUT_RESTART, is_updated=True)
         if why:
             checks.append(warning("restart", f"{name} needs a restart later, because {why}."))
-        elif found.updates.packages:
+        elif found.updates.packages and restart:
+            found = evolve(found, report=evolve(found.report, outlook=Outlook(may_restart=True)))
             checks.append(ok("restart", "provd expects no restart, unless a package requests one."))
+        elif found.updates.packages:
+            checks.append(ok("restart", f"provd does not restart {name}, even if a package requests it."))
         return _with(found, checks)
 
     async def restart(self, host_id: HostId, choice: GuestChoice) -> CheckedMember:
@@ -77,7 +80,7 @@ class MemberChecks:
         found = _with(found, self.pending.check_kernel(found.facts.name, evolve(found.updates, packages=())))
         if found.updates.is_unfinished:
             message = f"dpkg has not finished an installation on {found.facts.name}."
-            found = _with(found, [impossible("packages", message, advice="Run `dpkg --configure -a` on it.")])
+            found = _with(found, [impossible("packages", message, advice=FINISH_PACKAGES)])
         return found if found.report.blockers else await self._restart(found)
 
     async def restart_now(self, host_id: HostId, updates: Updates, choice: GuestChoice) -> PreflightReport:

@@ -1,6 +1,7 @@
 """What the step `match_versions` refuses and reports, and when its result keeps guests away."""
 
-from unittest.mock import AsyncMock
+from contextlib import nullcontext
+from unittest.mock import AsyncMock, Mock
 
 import pytest
 
@@ -116,3 +117,12 @@ async def test_nothing_is_installed_without_the_list_of_versions(context):
     with pytest.raises(Incomplete, match="could not list the available versions"):
         await MATCH.do(context)
     assert context.machine.read("var/lib/dpkg/status") == before
+
+
+async def test_a_restart_that_a_package_requests_is_not_blamed_on_the_kernel(context):
+    node = context.machine
+    node.put("run/reboot-required", "")
+    await versions._prepare_restart(context)
+    node.program("systemctl", 'rm -f "$PROVD_ROOT/run/provd-restart-wanted"\n')
+    await set_up.first_boot.restart_if_needed(context, Mock(open=lambda: nullcontext(node)))
+    assert context.log().splitlines()[0] == "restarting once, because a package or setting needs it"

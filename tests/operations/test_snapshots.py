@@ -10,9 +10,11 @@ from provd.domain.activity import Event
 from provd.domain.checks import Result
 from provd.domain.cluster.snapshot import Attempt, NodeFacts
 from provd.domain.errors import Conflict, SshFailed
+from provd.domain.health import NodeState, Reading
 from provd.domain.lifecycle import State
 from provd.domain.notifications import TOPICS
 from provd.domain.operations import Kind, Outcome
+from provd.health import nodes
 from provd.operations.snapshots import RegularSnapshots, is_due
 from provd.preflight.replacement import checks
 from provd.preflight.replacement.facts import ReplaceRequest
@@ -23,6 +25,8 @@ from provd.store import activity, operations
 from provd.store.cluster import snapshots
 from provd.store.database import now
 from provd.system.keys import Seal
+from provd.web.hosts.replace import replacement_view
+from provd.web.json_views import rfc3339
 from web.conftest import parts as parts
 from web.page_lab import end, host_in, html
 
@@ -212,3 +216,21 @@ async def test_a_half_restored_system_never_replaces_a_good_snapshot(member):
     with pytest.raises(Conflict, match="not completely restored"):
         await member.take()
     assert [one.id for one in member.history()] == [good.id]
+
+
+async def test_the_status_and_a_replacement_date_unchanged_settings_alike(member, parts):
+    await member.take()
+    member.files["etc/hosts"] = "two"
+    await member.take()
+    newest, older = member.history()
+    later = newest.taken_at + HOUR
+    attempt = Attempt(tried_at=later, succeeded_at=later)
+    await parts.store.write(lambda db: snapshots.set_attempt(db, member.host.id, attempt))
+    status = parts.store.read(
+        lambda db: nodes._report(db, NodeState(name="pve1", reading=Reading()), member.host)
+    )
+    report, facts = await parts.replace_starter.check(member.host.id, ReplaceRequest())
+    assert status.saved_at == later
+    assert replacement_view(parts, report, facts)["snapshot_current_at"] == rfc3339(later)
+    _, facts = await parts.replace_starter.check(member.host.id, ReplaceRequest(snapshot=older.id))
+    assert facts.current_at == older.taken_at

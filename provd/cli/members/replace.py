@@ -119,7 +119,7 @@ def replace(
     if dry_run and output == "json":
         print_json(report)
     elif dry_run or is_blocked:
-        _print_plan(report, err=not dry_run)
+        _print_plan(report, body, err=not dry_run)
     listed = {one["vmid"] for one in report["guests"]}
     if listed and (typos := sorted(set(body.get("restore_guests", ())) - listed)):
         raise WrongUse(f"{report['hostname']} has no guest {typos[0]}")
@@ -128,7 +128,7 @@ def replace(
         raise Blocked(report["message"] + advice, report["checks"])
     print_findings([report], verbose)
     print_summary(
-        {"Replace": [_what_happens(report)], **losses([report]), **({} if dry_run else _plan(report))}
+        {"Replace": [_what_happens(report)], **losses([report]), **({} if dry_run else _plan(report, body))}
     )
     if dry_run:
         click.echo(report["message"], err=True)
@@ -163,26 +163,34 @@ def _ask(report: Json, body: Json) -> Json:
 def _what_happens(report: Json) -> str:
     if report["snapshot"] is None:
         return f"{report['hostname']} is installed again, without saved settings."
-    saved = f"the saved settings {report['snapshot']} from {age(report['snapshot_at'])}"
+    at = report.get("snapshot_current_at", report["snapshot_at"])
+    saved = f"the saved settings {report['snapshot']}, which were current {age(at)}"
     return f"{report['hostname']} is installed again, with {saved}."
 
 
-def _plan(report: Json) -> dict[str, list[str]]:
+def _plan(report: Json, body: Json) -> dict[str, list[str]]:
     cards = [
         f"{one['name']} (was {one['old_mac']}): {one['mac'] or 'no network card'}" for one in report["cards"]
     ]
     fates = [
-        f"{one['vmid']} {one['name']}".rstrip()
-        + f": {one['message']}"
-        + (f" --restore-guest {one['vmid']} restores it." if one.get("restorable", one["backup"]) else "")
+        f"{one['vmid']} {one['name']}".rstrip() + f": {one['message']}" + _restore(one, body)
         for one in report["guests"]
     ]
     disks = list(report["new_disks"].values())
     return {"Network cards": cards, "Its disks": disks, "Guests": fates}
 
 
-def _print_plan(report: Json, *, err: bool) -> None:
-    for title, lines in _plan(report).items():
+def _restore(guest: Json, body: Json) -> str:
+    is_possible = guest.get("restorable", guest["backup"])
+    if guest["vmid"] not in body.get("restore_guests", ()):
+        return f" --restore-guest {guest['vmid']} restores it." if is_possible else ""
+    if not is_possible:
+        return f" provd does not restore it, so leave out --restore-guest {guest['vmid']}."
+    return " provd restores it." if guest["backup"] else " provd restores it if it needs and has a backup."
+
+
+def _print_plan(report: Json, body: Json, *, err: bool) -> None:
+    for title, lines in _plan(report, body).items():
         if lines:
             click.secho(f"{title}:", bold=True, err=err)
             click.echo("\n".join(f"  {line}" for line in lines), err=err)

@@ -171,6 +171,8 @@ class Outlook:
     """What an update or a restart would do to a member."""
 
     restarts: bool = False
+    may_restart: bool = False
+    """No restart is expected, but one follows if a package requests it during its installation."""
     moved_with_restart: tuple[Guest, ...] = ()
     """They restart on their way to another member, and again on their way back."""
     shut_down: tuple[Guest, ...] = ()

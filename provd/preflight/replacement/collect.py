@@ -57,6 +57,7 @@ class ReplacementReader:
         snapshot, old, unread = await _open(
             self.old_system, read(lambda db: _snapshots(db, host, request.snapshot))
         )
+        times = {one.id: at for at, one in read(lambda db: snapshots.dated_history(db, host_id))}
         old_cards = [Link(name, Mac(mac)) for mac, name in network.cards(old).items()] if old else []
         cards = _cards(request, candidate, old, old_cards)
         facts = await self.preflight.collect(host_id, request.cluster_password, drain=False, future=host)
@@ -85,6 +86,7 @@ class ReplacementReader:
             newcomer=newcomer,
             life=await self.old_machines.look(host),
             snapshot=snapshot,
+            current_at=times.get(snapshot.id, snapshot.taken_at) if snapshot is not None else None,
             old=old,
             unread=unread,
             candidate=candidate,

@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Mapping, Sequence
+from datetime import datetime
 from typing import Annotated
 
 from attrs import evolve, frozen
@@ -85,6 +86,8 @@ class ReplacementFacts:
     """The host with its new machine, and the cluster without the dead member."""
     life: SignsOfLife
     snapshot: Snapshot | None
+    current_at: datetime | None = None
+    """When the snapshot was saved, or last found unchanged."""
     old: Settings | None
     """None: there is no snapshot, or `unread` says why not."""
     unread: str = ""

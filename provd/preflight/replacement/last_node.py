@@ -91,10 +91,7 @@ def _candidates(db: Db, wanted: int | None) -> list[tuple[datetime, Snapshot]]:
     """The newest comes first. A host's newest snapshot counts from when it was last confirmed."""
     found = []
     for host in hosts.everyone(db):
-        attempt = snapshots.last_attempt(db, host.id)
-        confirmed = attempt.succeeded_at if attempt is not None else None
-        for number, one in enumerate(one for one in snapshots.history(db, host.id) if one.is_regular):
-            found.append((max(one.taken_at, confirmed) if confirmed and not number else one.taken_at, one))
+        found += [(at, one) for at, one in snapshots.dated_history(db, host.id) if one.is_regular]
     found.sort(key=lambda pair: (pair[1].id == wanted, pair[0], pair[1].id), reverse=True)
     return found
 

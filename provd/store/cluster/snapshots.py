@@ -137,6 +137,20 @@ def history(db: Db, host_id: HostId) -> list[Snapshot]:
     return _select(db, f"host_id = ? AND {_HAS_FILES}", host_id)
 
 
+def dated_history(db: Db, host_id: HostId) -> list[tuple[datetime, Snapshot]]:
+    """With the time at which each was saved, or last found unchanged on the host."""
+    kept, attempt = history(db, host_id), last_attempt(db, host_id)
+    compared = next(((one.taken_at, one.tree) for one in kept if one.is_regular), None)
+
+    def current_at(one: Snapshot) -> datetime:
+        # An operation's copy has the time and the files of its original.
+        if attempt and attempt.succeeded_at and (one.taken_at, one.tree) == compared:
+            return max(one.taken_at, attempt.succeeded_at)
+        return one.taken_at
+
+    return [(current_at(one), one) for one in kept]
+
+
 def history_by_host(db: Db) -> dict[str, list[Snapshot]]:
     """By the name of each host that has one."""
     query = f"SELECT id, hostname FROM hosts WHERE id IN (SELECT host_id FROM snapshots WHERE {_HAS_FILES})"

@@ -222,7 +222,8 @@ def _outlook_view(outlook: Outlook, installs: str) -> OutlookView:
         if guests
     ]
     restart = ["It restarts", *(interrupted or ["No guest is interrupted"])]
-    sentences = [installs, *(restart if outlook.restarts else ["No restart"])]
+    otherwise = "It restarts only if a package requests that" if outlook.may_restart else "No restart"
+    sentences = [installs, *(restart if outlook.restarts else [otherwise])]
     return {
         "summary": " ".join(f"{one}." for one in sentences if one),
         "restarts": outlook.restarts,

@@ -79,6 +79,8 @@ class ReplacementView(TypedDict):
     checks: Sequence[PreflightCheckView]
     snapshot: int | None
     snapshot_at: Time | None
+    snapshot_current_at: Time | None
+    """When these settings were saved, or last found unchanged."""
     restore: Restore
     forecast: ForecastView | None
     """What comes back from the saved settings, and what does not."""
@@ -112,6 +114,7 @@ def replacement_view(parts: Parts, report: PreflightReport, facts: ReplacementFa
         "checks": [preflight_check_view(check) for check in report.checks],
         "snapshot": facts.snapshot.id if facts.snapshot is not None else None,
         "snapshot_at": rfc3339(facts.snapshot.taken_at) if facts.snapshot is not None else None,
+        "snapshot_current_at": rfc3339(facts.current_at) if facts.current_at is not None else None,
         "restore": facts.newcomer.restoration.restore,
         "forecast": forecast_view(lists, report) if (lists := facts.newcomer.restoration.forecast) else None,
         "cards": [

@@ -1,0 +1,44 @@
+"""A plan says what will happen with the options that were given."""
+
+from unittest.mock import AsyncMock, Mock
+
+import pytest
+
+from preflight.test_checks import GOOD
+from provd.cli.members.replace import _plan
+from provd.domain.cluster.updates import Package, Updates
+from provd.preflight.running_member import GuestChoice, MemberChecks
+from provd.web.cluster.updates import _outlook_view
+
+CURL = (Package("curl", "1", "2"),)
+
+
+@pytest.mark.parametrize(
+    ("packages", "restart", "summary"),
+    [
+        (CURL, True, "It restarts only if a package requests that."),
+        (CURL, False, "No restart."),
+        ((), True, "No restart."),
+    ],
+)
+async def test_an_update_promises_no_restart_only_if_none_can_follow(packages, restart, summary):
+    pending = Mock(ask=AsyncMock(return_value=Updates(packages=packages)), check_kernel=lambda *_: [])
+    checks = MemberChecks(Mock(collect_member=AsyncMock(return_value=GOOD)), pending)
+    found = await checks.update(GOOD.host.id, GuestChoice(), restart=restart)
+    assert _outlook_view(found.report.outlook, "")["summary"] == summary
+
+
+@pytest.mark.parametrize(
+    ("asked", "restorable", "backup", "said"),
+    [
+        (102, True, "nas:a", " --restore-guest 101 restores it."),
+        (102, False, None, ""),
+        (101, True, "nas:a", " provd restores it."),
+        (101, True, None, " provd restores it if it needs and has a backup."),
+        (101, False, None, " provd does not restore it, so leave out --restore-guest 101."),
+    ],
+)
+def test_a_replacement_advises_no_restore_that_was_asked_for(asked, restorable, backup, said):
+    guest = {"vmid": 101, "name": "web", "message": "Its fate.", "restorable": restorable, "backup": backup}
+    plan = _plan({"cards": [], "new_disks": {}, "guests": [guest]}, {"restore_guests": (asked,)})
+    assert plan["Guests"] == [f"101 web: Its fate.{said}"]
