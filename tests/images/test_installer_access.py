@@ -258,7 +258,7 @@ async def nginx(directory: Path, provd: tuple[str, int]) -> AsyncIterator[AsyncC
         "/var/cache/nginx/provd": f"{directory}/cache",
         "listen 8082": f"listen unix:{directory}/socket",
         "192.168.1.100:8081": "{}:{}".format(*provd),
-        "slice 8m;": "slice 1k; access_log off;",
+        "slice 8m;": "slice 1k;",
     }.items():
         assert documented in config
         config = config.replace(documented, here)
@@ -267,7 +267,8 @@ async def nginx(directory: Path, provd: tuple[str, int]) -> AsyncIterator[AsyncC
         for name in ("client_body", "proxy", "fastcgi", "uwsgi", "scgi")
     )
     (directory / "nginx.conf").write_text(
-        f"user root; daemon off; pid {directory}/pid; events {{}} http {{ {temporary}\n{config} }}"
+        f"user root; daemon off; pid {directory}/pid; events {{}}"
+        f" http {{ access_log off; {temporary}\n{config} }}"
     )
     command = ["nginx", "-p", str(directory), "-e", "stderr", "-c", "nginx.conf"]
     async with trio.open_nursery() as nursery:
