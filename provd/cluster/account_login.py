@@ -8,7 +8,9 @@ from attrs import frozen
 
 from provd.cluster.api.member import Ticket, connect
 from provd.cluster.api.responses import parse, read_response, rows
-from provd.cluster.connection import Candidate, ClusterConnection, being_installed
+from provd.cluster.certificate_changes import being_installed
+from provd.cluster.connection import ClusterConnection
+from provd.cluster.known_members import Candidate
 from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact
 from provd.domain.text.secrets import Secret
@@ -76,7 +78,7 @@ class AccountLogin:
         ours, gone, installing = self.store.read(
             lambda db: (accounts.certificates(db), departures.gone(db), being_installed(db))
         )
-        listed = [one for one in self.connection.listed_last() if one.fingerprint in ours]
+        listed = [one for one in self.connection.known.listed_last() if one.fingerprint in ours]
         found = [Candidate(one.name, one.address, one.fingerprint) for one in listed]
         configured = Candidate("", str(section.existing_node), section.join_fingerprint)
         usable = (

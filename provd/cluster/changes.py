@@ -122,11 +122,11 @@ class ClusterAdmin:
         if known is None:
             raise ClusterFailed(f"the cluster does not know the certificate of {name} yet")
         await check_certificate(str(address), self._connection.section.api_port, known)
-        self._connection.has_joined(str(address))
+        self._connection.certificates.has_joined(str(address))
 
     def witness_avoids(self, name: str) -> str:
         """The member that must not speak about `name`. Empty: it is the only one, so it has to."""
-        return name if len(self._connection.listed_last()) > 1 else ""
+        return name if len(self._connection.known.listed_last()) > 1 else ""
 
     async def fencing(self, name: str) -> Fencing:
         """For a restart of the member `name`."""

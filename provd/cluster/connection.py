@@ -5,13 +5,13 @@ connection, so that the configured member can be offline or in the middle of a r
 are configured, or were reported by a trusted member, are accepted.
 """
 
-from collections.abc import Collection, Iterable, Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
-from datetime import datetime, timedelta
+from datetime import timedelta
 from itertools import product
 
 import trio
-from attrs import evolve, frozen
+from attrs import evolve
 
 from provd.cluster.access import ClusterAccess
 from provd.cluster.api.logins import Logins
@@ -20,32 +20,21 @@ from provd.cluster.api.member import (
     ClusterStatus,
     LoginRefused,
     Member,
-    NodeStatus,
     read_clock,
 )
+from provd.cluster.certificate_changes import CertificateChanges
 from provd.cluster.credentials.api_token import ApiToken
+from provd.cluster.known_members import Candidate, KnownMembers
 from provd.cluster.status.own_guest import OwnGuest
 from provd.cluster.status.survey import survey
 from provd.config.provisioning import ProxmoxSection
-from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import Guest, Survey
-from provd.domain.errors import ClusterFailed, Invalid, NotFound
-from provd.domain.lifecycle import ANSWERED
+from provd.domain.errors import ClusterFailed, Invalid
 from provd.domain.text.secrets import Secret
-from provd.store import hosts
-from provd.store.cluster import accounts, departures, known_guests, member_machines, members
+from provd.store.cluster import known_guests
 from provd.store.cluster.members import RememberedMember
-from provd.store.database import Db, Store, now
+from provd.store.database import Store, now
 from provd.store.host_changes import Fleet
-
-REMEMBER_AGAIN = timedelta(minutes=10)
-"""How old `seen_at` can be if nothing else has changed: each write is an fsync."""
-
-WARN_AGAIN = timedelta(days=1)
-
-RELOADS_FOR = timedelta(minutes=1)
-"""How long after a join some workers of pveproxy may still serve the certificate from before it. 5 s were
-measured."""
 
 PATIENCE_SECONDS = 30
 """Time limit for one member, before the next one is tried. A machine that hangs can still accept
@@ -63,20 +52,6 @@ PASSWORD_SECONDS = 10
 """Time limit for trying an entered password. A member takes 3 s to refuse one."""
 
 
-@frozen
-class Candidate:
-    """A possible member."""
-
-    name: str
-    """Empty for the configured member until its name is known."""
-    address: str
-    fingerprint: str
-    configured: bool = False
-
-    def __str__(self) -> str:
-        return f"{self.name} ({self.address})" if self.name else self.address
-
-
 class ClusterConnection:
     def __init__(
         self,
@@ -87,14 +62,11 @@ class ClusterConnection:
     ) -> None:
         self._access = access
         self._store = store
-        self._fleet = fleet
         self._logins = logins
         self.own_guest = OwnGuest()
         """As of the last survey."""
-        self._warned: dict[tuple[str, str], datetime] = {}
-        """When provd last warned about a certificate at an address."""
-        self._joined: dict[str, datetime] = {}
-        """When the member at an address joined."""
+        self.known = KnownMembers(access, store)
+        self.certificates = CertificateChanges(access, self.known, store, fleet)
         self._refused: set[tuple[str, str]] = set()
         """Members that refused the configured password, by address and certificate: each try takes 3 s."""
 
@@ -181,7 +153,7 @@ class ClusterConnection:
 
         with trio.move_on_after(PASSWORD_SECONDS), trio.CancelScope() as accepted:
             async with trio.open_nursery() as nursery:
-                for candidate in self._candidates():
+                for candidate in self.known.candidates():
                     nursery.start_soon(ask, candidate)
         refusal = refusals.get(True) or refusals.get(False)
         if refusal is not None and not accepted.cancel_called:
@@ -204,31 +176,14 @@ class ClusterConnection:
                     nursery.start_soon(ask, member)
         return found[0] if found else None
 
-    def listed_last(self) -> list[RememberedMember]:
-        """`remembered` also keeps some that have left."""
-        known = self.remembered()
-        newest = max((one.seen_at for one in known), default=None)
-        return [one for one in known if one.seen_at == newest]
-
     def remembered(self) -> tuple[RememberedMember, ...]:
-        """The known members; none if they belong to another cluster than the configured one.
-
-        Those that are leaving, or have just been removed, come last.
-        """
-        everyone = self._store.read(members.everyone)
-        if not any(is_configured(self.section, one) for one in everyone):
-            return ()
-        leaving = self._leaving()
-        return tuple(sorted(everyone, key=lambda one: one.name.lower() in leaving))
-
-    def _leaving(self) -> set[str]:
-        return {name.lower() for name in self._store.read(departures.released)}
+        return self.known.remembered()
 
     async def _find(self, logins: Sequence[Secret | ApiToken], avoid: set[str]) -> Member:
         failures: list[ClusterFailed] = []
         changed: list[tuple[Candidate, CertificateChanged]] = []
         second_best: Member | None = None
-        for login, candidate in product(logins, self._candidates()):
+        for login, candidate in product(logins, self.known.candidates()):
             if candidate.name.lower() in avoid:
                 continue
             # The second login is only for members that refused the first one.
@@ -243,7 +198,7 @@ class ClusterConnection:
                     answered = True
             except CertificateChanged as exc:
                 changed.append((candidate, exc))
-                failures.append(self._explain(candidate, exc))
+                failures.append(self.certificates.explain(candidate, exc))
                 continue
             except ClusterFailed as exc:
                 failures.append(exc)
@@ -261,19 +216,12 @@ class ClusterConnection:
                 # It may have been removed, or be offline for the others.
                 second_best = second_best or member
                 continue
-            await self._remember(candidate, member, status, fingerprints)
-            await self._warn(changed, member)
+            await self.known.remember(candidate, member, status, fingerprints)
+            await self.certificates.warn(changed, member)
             return member
         if second_best is not None:
             return second_best
         raise _nobody(failures, avoid)
-
-    def _explain(self, candidate: Candidate, exc: CertificateChanged) -> ClusterFailed:
-        if not candidate.configured:
-            return exc
-        if self._access.created is None:
-            return _outdated(str(candidate), exc)
-        return ClusterFailed(f"{exc}. If no other node confirms it, disconnect and connect the cluster again")
 
     async def _ask(self, candidate: Candidate, login: Secret | ApiToken) -> tuple[Member, ClusterStatus]:
         """With its last login, if the member still accepts it."""
@@ -285,165 +233,6 @@ class ClusterConnection:
         member = await self._logins.log_in(*place, login)
         return member, await member.status()
 
-    def has_joined(self, address: str) -> None:
-        """Do not warn if the new member at `address` still serves its former certificate."""
-        self._joined[address] = now()
-
-    async def forget(self, name: str) -> None:
-        """Forget a member with its machine and SSH host key. Raises `NotFound`.
-
-        The configured member only loses its host key, because it identifies the cluster.
-        """
-        known = self._store.read(members.everyone)
-        one = next((one for one in known if one.name.lower() == name.lower()), None)
-        had_machine = await self._store.write(lambda db: member_machines.forget(db, name))
-        if one is None:
-            if had_machine:
-                return
-            names = ", ".join(one.name for one in known) or "none"
-            raise NotFound(f"provd knows no node {name}; known nodes: {names}")
-
-        def write(db: Db) -> None:
-            if is_configured(self.section, one):
-                members.pin_host_keys(db, one.name, [])
-            else:
-                members.forget(db, [one.name])
-
-        await self._store.write(write)
-
-    def _candidates(self) -> Sequence[Candidate]:
-        """The configured member first, then the known ones, without duplicates."""
-        address = self.section.existing_node
-        if address is None:
-            raise ClusterFailed("there is no cluster: connect or create one")
-        others = self.remembered()
-        name = next((one.name for one in others if one.address == str(address)), "")
-        first = Candidate(name, str(address), self.section.join_fingerprint, configured=True)
-        ways = {(first.address, first.fingerprint): first}
-        for one in others:
-            ways.setdefault((one.address, one.fingerprint), Candidate(one.name, one.address, one.fingerprint))
-        return list(ways.values())
-
-    async def _remember(
-        self, candidate: Candidate, member: Member, status: ClusterStatus, fingerprints: dict[str, str]
-    ) -> None:
-        known = {one.name.lower(): one for one in self.remembered()}
-        ours = str(self.section.existing_node)
-        configured = next((name for name, one in known.items() if one.address == ours), "")
-        if candidate.configured:
-            configured = member.node_name.lower()
-        at = now()
-        seen: list[RememberedMember] = []
-        for node in status.nodes:
-            old = known.get(node.name.lower())
-            address = str(node.ip) if node.ip is not None else old.address if old is not None else None
-            if node.name.lower() == configured and (
-                candidate.configured or not await self._has_moved(node, ours, fingerprints.get(node.name))
-            ):
-                address = ours  # its address in the cluster's own network can differ
-            # Members without a certificate or address are unusable.
-            if address is not None and (fingerprint := fingerprints.get(node.name)):
-                seen.append(
-                    RememberedMember(name=node.name, address=address, fingerprint=fingerprint, seen_at=at)
-                )
-        # Keep the configured member even after its removal: it shows that the others belong to this cluster.
-        # Also keep those that are leaving, because their old system must still be restarted.
-        listed = {node.name.lower() for node in status.nodes}
-        kept = (listed | self._leaving()) & set(known) | {configured}
-        gone = [one.name for one in self._store.read(members.everyone) if one.name.lower() not in kept]
-        identity = self._new_identity(seen, member)
-        certificates = self._new_certificates(candidate, seen)
-
-        def write(db: Db) -> None:
-            members.forget(db, gone)
-            members.remember(db, seen)
-            accounts.add_certificates(db, certificates)
-            if identity is not None:
-                self._access.identify_by(db, identity)
-
-        is_changed = any(_is_changed(one, known.get(one.name.lower())) for one in seen)
-        if gone or identity is not None or is_changed or certificates or len(self.listed_last()) != len(seen):
-            await self._store.write(write)
-
-    async def _has_moved(self, node: NodeStatus, former: str, fingerprint: str | None) -> bool:
-        """Whether it answers only at its listed address. One from the configuration file always stays."""
-        if self._access.created is None or not (node.online and node.ip and fingerprint):
-            return False
-
-        async def answers(address: str) -> bool:
-            with suppress(ClusterFailed), trio.move_on_after(LAST_LOGIN_SECONDS):
-                await read_clock(address, self.section.api_port, fingerprint)
-                return True
-            return False
-
-        return str(node.ip) != former and await answers(str(node.ip)) and not await answers(former)
-
-    def _new_certificates(self, asked: Candidate, seen: Sequence[RememberedMember]) -> set[str]:
-        """None if `asked` belongs to a former cluster, which had a node at the same address."""
-        known = self._store.read(accounts.certificates)
-        return {one.fingerprint for one in seen} - known if asked.fingerprint in known else set()
-
-    def _new_identity(self, seen: Sequence[RememberedMember], served_by: Member) -> RememberedMember | None:
-        """The member that identifies a created or connected cluster, if the former one has changed or left.
-
-        For other clusters, the administrator has to change the configuration.
-        """
-        address, fingerprint = str(self.section.existing_node), self.section.join_fingerprint
-        if self._access.created is None or any(
-            (one.address, one.fingerprint) == (address, fingerprint) for one in seen
-        ):
-            return None
-        rebuilt = next((one for one in seen if one.address == address), None)
-        return rebuilt or next((one for one in seen if one.name == served_by.node_name), None)
-
-    async def _warn(self, changed: Iterable[tuple[Candidate, CertificateChanged]], served_by: Member) -> None:
-        """Report changed certificates, each once per day."""
-        confirmed = {(one.address, one.fingerprint) for one in self.remembered()}
-        for candidate, exc in changed:
-            key = (candidate.address, exc.actual)
-            if candidate.configured and key in confirmed and self._access.created is not None:
-                continue  # `_remember` has stored it
-            joined = self._joined.get(candidate.address)
-            is_new = joined is not None and now() - joined < RELOADS_FOR
-            if key not in confirmed and (is_new or candidate.address in self._store.read(being_installed)):
-                continue
-            if now() - self._warned.get(key, datetime.min.replace(tzinfo=now().tzinfo)) < WARN_AGAIN:
-                continue
-            self._warned[key] = now()
-            if candidate.configured and key in confirmed:
-                message = (
-                    f"{candidate} has a new certificate, which the cluster confirms. provd now "
-                    f"accepts {exc.actual}"
-                )
-            else:
-                reason = self._explain(candidate, exc)
-                message = f"{reason}; using {served_by.node_name} instead"
-            await self._fleet.note(
-                NewActivity(
-                    event=Event.CLUSTER_CERTIFICATE_CHANGED,
-                    message=message,
-                    level=Level.INFO if candidate.configured and key in confirmed else Level.WARNING,
-                )
-            )
-
-
-def is_configured(section: ProxmoxSection, one: RememberedMember) -> bool:
-    return one.address == str(section.existing_node) or one.fingerprint == section.join_fingerprint
-
-
-def _is_changed(one: RememberedMember, old: RememberedMember | None) -> bool:
-    if old is None or one.seen_at - old.seen_at > REMEMBER_AGAIN:
-        return True
-    return evolve(one, ssh_host_keys=old.ssh_host_keys, seen_at=old.seen_at) != old
-
-
-def _outdated(member: str, exc: CertificateChanged) -> ClusterFailed:
-    return ClusterFailed(
-        f"the certificate of {member} does not match proxmox.join_fingerprint: expected {exc.expected}, but "
-        f"it has {exc.actual}. If it was renewed, compare it with the output of `pvenode cert info` on that "
-        "node, then update proxmox.join_fingerprint"
-    )
-
 
 def _nobody(failures: Sequence[ClusterFailed], avoid: Collection[str]) -> ClusterFailed:
     if not failures:
@@ -453,10 +242,3 @@ def _nobody(failures: Sequence[ClusterFailed], avoid: Collection[str]) -> Cluste
         )
     kind = LoginRefused if all(isinstance(exc, LoginRefused) for exc in failures) else ClusterFailed
     return kind("; ".join(dict.fromkeys(str(exc) for exc in failures)))
-
-
-def being_installed(db: Db) -> set[str]:
-    """The addresses of hosts whose new system has a certificate of its own until it has joined."""
-    installed = [one for one in hosts.everyone(db) if one.state in ANSWERED]
-    static = (one.options.address.cidr.ip for one in installed if one.options.address is not None)
-    return {str(address) for address in (*static, *(one.ip for one in installed)) if address is not None}

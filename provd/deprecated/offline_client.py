@@ -96,7 +96,7 @@ async def _cluster(parts: Parts, request: list[str]) -> object:
             await parts.cluster_monitor.look(check_ssh=True)
             return fields.findings(cluster_view(parts))
         case ["DELETE", "members", name]:
-            await parts.cluster_connection.forget(name)
+            await parts.cluster_connection.known.forget(name)
             return None
     raise _unknown(request)
 

@@ -95,7 +95,7 @@ class NodeWatch:
             found = await poll(self.connection)
             if found.best is None and any([await self._accept_certificate(one) for one in found.renewed]):
                 found = await poll(self.connection)
-            known = [one.name.lower() for one in self.connection.listed_last()]
+            known = [one.name.lower() for one in self.connection.known.listed_last()]
             decide = partial(_after_poll, found=found, known=known, excused=excused, at=now())
             notes, old = [], read(node_readings.everyone)
             try:

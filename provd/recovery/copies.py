@@ -79,7 +79,7 @@ class Copies:
 
     @property
     def members(self) -> list[str]:
-        return sorted(one.name for one in self.connection.listed_last())
+        return sorted(one.name for one in self.connection.known.listed_last())
 
     @property
     def places(self) -> list[Place]:

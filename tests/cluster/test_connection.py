@@ -14,8 +14,9 @@ from attrs import define, evolve
 from cluster.served_cluster import NET, PASSWORD, TOKEN, proxmox_section, served_cluster
 from deploy.lab.cluster import Cluster
 from example_config import cluster_access
+from provd.cluster import known_members
 from provd.cluster.api.logins import Logins
-from provd.cluster.api.member import LoginRefused, Member
+from provd.cluster.api.member import LoginRefused, Member, read_clock
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.credentials.api_token import ApiToken
 from provd.domain.errors import ClusterFailed, NotFound
@@ -307,7 +308,14 @@ async def test_a_created_cluster_needs_no_configuration(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("down", "number"), [([], 1), (["pve1"], 99)])
-async def test_follows_the_connected_node_if_it_answers_at_a_new_address(tmp_path, down, number):
+async def test_follows_the_connected_node_if_it_answers_at_a_new_address(tmp_path, monkeypatch, down, number):
+    probed = []
+
+    async def probe(address, *rest):
+        probed.append(address)
+        return await read_clock(address, *rest)
+
+    monkeypatch.setattr(known_members, "read_clock", probe)
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
         [first] = [
@@ -324,6 +332,13 @@ async def test_follows_the_connected_node_if_it_answers_at_a_new_address(tmp_pat
         for _ in range(2):
             await lab.served_by()
             assert lab.remembered()["pve1"] == (f"{NET}.{number}", first.fingerprint)
+        assert probed == [f"{NET}.99", f"{NET}.1"]
+
+        with lab.cluster.edit() as state:
+            state.faults.peer_down = []
+        monkeypatch.setattr(known_members, "PROBE_AGAIN_SECONDS", 0)
+        await lab.served_by()
+        assert lab.remembered()["pve1"] == (f"{NET}.1", first.fingerprint)
 
 
 async def test_a_changed_certificate_without_another_member(tmp_path: Path) -> None:
@@ -401,7 +416,7 @@ async def test_forget_drops_a_member_with_its_host_keys(tmp_path: Path) -> None:
         await lab.served_by()
         for name in ("pve1", "pve2"):
             await lab.store.write(lambda db, name=name: members.pin_host_keys(db, name, ["ssh-rsa AA"]))
-            await lab.connection.forget(name.upper())
+            await lab.connection.known.forget(name.upper())
         assert [(one.name, one.ssh_host_keys) for one in lab.store.read(members.everyone)] == [("pve1", ())]
         with pytest.raises(NotFound, match="known nodes: pve1"):
-            await lab.connection.forget("pve2")
+            await lab.connection.known.forget("pve2")

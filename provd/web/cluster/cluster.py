@@ -113,7 +113,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     @endpoint
     async def forget_member(name: str) -> None:
         """Forget a node and its SSH host key, after someone reinstalled it without provd."""
-        await parts.cluster_connection.forget(name)
+        await parts.cluster_connection.known.forget(name)
 
     def candidates(db: Db) -> list[HostView]:
         return [one.view(parts) for one in record_page(db, MOST_HOSTS)]

@@ -16,7 +16,7 @@ from attrs import field, frozen
 from provd.cluster.account_login import AccountLogin, LoginNode, Realm
 from provd.cluster.api.member import Ticket
 from provd.cluster.connect import login
-from provd.cluster.connection import Candidate
+from provd.cluster.known_members import Candidate
 from provd.domain.accounts import ROOT, realm_of
 from provd.domain.errors import ClusterFailed, Refused
 from provd.domain.text.secrets import Secret
