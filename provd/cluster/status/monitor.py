@@ -9,14 +9,15 @@ import trio
 from attrs import frozen
 
 from provd.cluster.access import ClusterAccess
+from provd.cluster.connect.address import read_fingerprint
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.ssh.member_keys import MemberKeys
 from provd.cluster.status.health import Access, judge, troubles
 from provd.config.provisioning import SshSection
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.checks import Check, CheckView, Result, checks_view, healthy
+from provd.domain.checks import Check, CheckView, Result, blocked, checks_view, healthy, ok, warning
 from provd.domain.cluster.cluster import Cluster, Survey
-from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.errors import ClusterFailed, Invalid, SshFailed
 from provd.store.cluster import departures, guest_tasks
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import now, timestamp
@@ -176,8 +177,29 @@ class ClusterMonitor:
             )
             at = now()
             checks = judge(self._access.section, access, settled, failure, at)
+            if self._access.exists and self._access.created is None and not self.can_check:
+                checks.append(await self._check_fingerprint())
             self.last = ClusterSnapshot(at=at, survey=survey, failure=failure, checks=checks, settled=settled)
             return self.last
+
+    async def _check_fingerprint(self) -> Check:
+        """That of the configuration, which is all that provd can check without credentials."""
+        name, section = "proxmox.join_fingerprint", self._connection.confirmed_section
+        address = section.existing_node
+        assert address is not None
+        try:
+            found = await read_fingerprint(address, section.api_port)
+        except Invalid as exc:
+            return warning(name, f"provd could not compare it with the certificate of {address}: {exc}.")
+        if found == section.join_fingerprint or self._access.is_configured(found):
+            return ok(name, f"{address} has the expected certificate.")
+        has_others = len(self._connection.remembered()) > 1
+        return (warning if has_others else blocked)(
+            name,
+            f"The certificate of {address} does not match {name}. It has {found}.",
+            advice="Compare that with the output of `pvenode cert info` on the node. If it is the same, "
+            f"set {name} to it, and restart provd.",
+        )
 
     async def _survey(self) -> tuple[Survey | None, str]:
         if not self.can_check:

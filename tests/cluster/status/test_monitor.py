@@ -191,12 +191,24 @@ async def test_repeats_an_incomplete_check_soon(tmp_path: Path, monkeypatch: pyt
 
 
 async def test_without_credentials(tmp_path: Path) -> None:
-    """No request is sent. The report has the command that creates credentials."""
+    """Only the certificate is read. The report has the command that creates credentials."""
     async with open_lab(tmp_path) as lab:
         look = await lab.open_watch(ClusterCredentials()).look()
         assert look.survey is None
         assert "provd cluster connect" in of(look, "access")[0].advice
         assert lab.told() == []
+
+        async def compared(**changes: Any) -> Check:
+            [check] = of(
+                await lab.open_watch(ClusterCredentials(), **changes).look(), "proxmox.join_fingerprint"
+            )
+            return check
+
+        outdated = await compared(join_fingerprint=":".join(["AB"] * 32))
+        assert outdated.result is Result.BLOCKED
+        named = outdated.message.split()[-1].rstrip(".")
+        assert (await compared(join_fingerprint=named)).result is Result.OK
+        assert (await compared(api_port=free_port())).result is Result.WARNING
 
 
 # --- SSH -------------------------------------------------------------------------------------------
