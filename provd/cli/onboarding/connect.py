@@ -80,7 +80,7 @@ def disconnect(client: Client, force: bool, yes: bool) -> None:
 
 
 @click.command("import")
-@click.option("--type", "server_type", metavar="KEY", help="Their server type, if there are several.")
+@click.option("--type", "server_type", metavar="KEY", help="The server type of the new hosts.")
 @output_option
 @click.pass_obj
 def import_members(client: Client, server_type: str | None, output: str) -> None:

@@ -28,7 +28,7 @@ from provd.domain.machines.identity import Identity, Match, compare
 from provd.operations.allocator import Allocator
 from provd.operations.hardware_history import replace_hardware
 from provd.operations.onboarding.defaults import propose_defaults
-from provd.operations.onboarding.server_type import choose_server_type
+from provd.operations.onboarding.server_type import choose_server_type, type_for_members
 from provd.operations.registration import HostDefinition, HostRegistry
 from provd.profile.cards import read_cards
 from provd.profile.present import read_present
@@ -84,7 +84,7 @@ class MemberImporter:
         """Import all members. Returns why some were skipped. Raises `Conflict` and `ClusterFailed`."""
         if not self.access.exists:
             raise Conflict("provd has no cluster: connect one first")
-        if server_type is not None:
+        if server_type:
             choose_server_type(self.server_types, server_type)
         cluster = await self.admin.cluster(None)
         return await self._import(
@@ -119,6 +119,8 @@ class MemberImporter:
                         nursery.start_soon(read, node)
             for name, one in sorted(found.items()):
                 try:
+                    if not server_type and name.lower() not in self.fleet.store.read(hosts.hostnames):
+                        server_type = await type_for_members(self.server_types, self.settings)
                     await self.fleet.change(partial(self._save, found=one, server_type=server_type, by=by))
                     await propose_defaults(self.settings, one.layout, one.repositories, by)
                 except Refused as exc:

@@ -2,14 +2,17 @@
 
 from provd.config.server_types import ServerTypes
 from provd.domain.errors import Invalid
+from provd.settings import keys
+from provd.settings.settings import DEFAULT_TYPE, Settings
 
 DEFAULT = "default"
+IMPORTED = "imported"
 
 
 def default_server_type(server_types: ServerTypes) -> str | None:
     """None: an operator has to choose."""
-    keys = list(server_types.current)
-    return DEFAULT if DEFAULT in keys else keys[0] if len(keys) == 1 else None
+    known = list(server_types.current)
+    return DEFAULT if DEFAULT in known else known[0] if len(known) == 1 else None
 
 
 def choose_server_type(server_types: ServerTypes, wanted: str | None) -> str:
@@ -19,3 +22,16 @@ def choose_server_type(server_types: ServerTypes, wanted: str | None) -> str:
         known = ", ".join(sorted(server_types.current)) or "none"
         raise Invalid(f"choose one of these server types: {known}", "server_type")
     return key
+
+
+async def type_for_members(server_types: ServerTypes, settings: Settings) -> str:
+    """Instead of guessing among several types, provd stores one that adds nothing to a node.
+
+    It is not called `default`, so that the owner still chooses for a new machine. Raises `Refused`.
+    """
+    if (default := default_server_type(server_types)) is not None:
+        return default
+    key = f"{keys.SERVER_TYPES}.{IMPORTED}"
+    if IMPORTED not in server_types.current and key not in settings.invalid:
+        await settings.change({key: {**DEFAULT_TYPE, "display_name": "Imported node"}}, by="provd")
+    return IMPORTED

@@ -27,7 +27,7 @@ class AddressRequest:
 @frozen(kw_only=True)
 class MembersRequest:
     server_type: str | None = None
-    """For the new hosts. Default: `default`, or the only one."""
+    """For the new hosts. Default: `default`, the only one, or else `imported`, which provd adds."""
 
 
 class _Known(TypedDict, total=False):

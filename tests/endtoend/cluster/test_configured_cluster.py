@@ -1,5 +1,7 @@
 """A cluster that the configuration only names is connected with one password."""
 
+import shutil
+
 import pytest
 
 from deploy.lab.homelab import member_ip
@@ -7,6 +9,7 @@ from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, runni
 from endtoend.cluster.test_connect import CONNECTION, access_in, connect, hosts_of
 from endtoend.command import provd
 from endtoend.recovery.test_copies import lose_provd, restore, turn_on, until
+from example_config import EXAMPLES
 
 OTHER = ":".join(["AB"] * 32)
 
@@ -14,7 +17,7 @@ OTHER = ":".join(["AB"] * 32)
 @pytest.fixture
 def named(world):
     world.configure(lambda document: document["credentials"].pop("cluster_password_file"))
-    (world.lab.directory / "server-types.yaml").unlink()
+    shutil.copy(EXAMPLES / "server-types.yaml", world.lab.directory)
     return world
 
 
@@ -39,6 +42,7 @@ async def test_one_password_is_enough_to_update_and_replace_the_named_node_and_t
     done = await provd("cluster", "connect", "--password-file", str(tmp_path / "password"), config=config)
     assert done.status == 0, done
     host = (await hosts_of(world))["pve3"]
+    assert host["server_type"] == "imported"
     path = f"/api/hosts/{host['id']}"
     offer_updates(machine.root, KERNEL)
     await world.until_over(await world.call("POST", f"{path}/update", {}, expect=202))
@@ -54,7 +58,7 @@ async def test_one_password_is_enough_to_update_and_replace_the_named_node_and_t
 
     await restart_with(world)  # The file still has the certificate of the dead system.
     new = world.machine(4)
-    operation = await world.rebuild(await world.register(new, server_type="default", hostname="pve4"))
+    operation = await world.rebuild(await world.register(new, server_type="imported", hostname="pve4"))
     world.power_on(new)
     assert (await world.until_over(operation))["outcome"] == "done"
     assert world.member_states() == dict.fromkeys(("pve1", "pve2", "pve3", "pve4"), True)
