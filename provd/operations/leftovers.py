@@ -32,6 +32,7 @@ def dismiss(change: Change, host_id: HostId, step: str, by: str) -> None:
             f"{host.hostname} has no unfinished step {step!r}. It has: {', '.join(found) or 'none'}"
         )
     leftovers.dismiss(change.db, host_id, step)
-    unpin_if_restored(change.db, host_id)
+    if busy is None:  # A running operation still needs the snapshot that it has pinned.
+        unpin_if_restored(change.db, host_id)
     message = f"{by} dismissed an unfinished step: {found[step]}"
     change.note(NewActivity(event=Event.HOST_CONFIGURED, message=message, host_id=host_id))

@@ -202,10 +202,15 @@ def wrong_disks(selection: DiskSelection, reported: tuple[Disk, ...]) -> CannotI
 def _require_copies_kept(host: Host, vmids: Sequence[int], erased: Sequence[Disk]) -> None:
     """`vmids` are the guests whose copies are set aside. The checks have not seen these disks."""
     if vmids and (disks := [one for one in erased if may_have_zfs(one.contents)]):
+        copies = " and ".join(f"the copy of guest {vmid}" for vmid in vmids)
+        commands = " and ".join(
+            f"`provd host unfinished {host.hostname} --dismiss {leftovers.set_aside_step(vmid)}`"
+            for vmid in vmids
+        )
         raise Conflict(
-            f"the copy of guest {vmids[0]} that is set aside may be on {_listed(disks)}. It can have newer "
-            "data. Keep that disk, or give the copy up for good with "
-            f"`provd host unfinished {host.hostname} --dismiss {leftovers.set_aside_step(vmids[0])}`"
+            f"this data is set aside, and may be on {_listed(disks)}: {copies}. It can have newer data. "
+            f"Keep that disk, or give the data up for good with {commands}. "
+            "That does not enable the replication again"
         )
 
 

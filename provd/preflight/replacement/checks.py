@@ -12,6 +12,7 @@ from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Cluster, Node, Survey
 from provd.domain.cluster.fates import Fate
 from provd.domain.cluster.untested import Untested
+from provd.domain.disks.names import Form, form_of
 from provd.domain.disks.recognition import is_called
 from provd.domain.disks.resolution import UnclearDisk, resolve
 from provd.domain.disks.selection import DiskList, DiskSelection
@@ -252,11 +253,15 @@ def copies(facts: ReplacementFacts) -> Check | None:
     def may_have_data(name: str) -> bool:
         if any(one.blank and is_called(one, name) for one in facts.new_disks or ()):
             return False
+        if form_of(name) in (Form.RULE, Form.KERNEL):  # It can mean another disk than on the old system.
+            return True
         return not facts.old_disks or any(one.contents and is_called(one, name) for one in facts.old_disks)
 
     if not any(map(may_have_data, facts.request.disks)):
         return None
-    return set_aside.erased(set_aside.copies_on(facts.name, facts.survey, facts.newcomer.away))
+    check = set_aside.erased(set_aside.copies_on(facts.name, facts.survey, facts.newcomer.away))
+    keep = "To keep it, name a new disk by its serial number, or name none."
+    return check and evolve(check, advice=f"{check.advice} {keep}")
 
 
 def plan(facts: ReplacementFacts) -> Check:
