@@ -95,3 +95,34 @@ def test_a_pause_of_release_0_6_keeps_its_meaning(db, reason, following):
         db.execute(statement)
     renewals.resume(db)
     assert isinstance(step(db), following)
+
+
+def attempt(db, kind, outcome, *done):
+    operation = operations.open_(db, hosts.get(db, 1), kind, "a test", now())
+    steps.put(
+        db, operation.id, [StepRow(name=one, title=one, phase="", outcome=Outcome.DONE) for one in done]
+    )
+    operations.close(db, operation.id, outcome, Reason(), now())
+
+
+def test_an_archive_counts_only_if_the_node_has_not_worked_on(db):
+    renew_first(db)
+    attempt(db, Kind.REBUILD, Outcome.CANCELLED, "archive")
+    assert not renewals.latest(db).turns[0].is_archived
+    attempt(db, Kind.REBUILD, Outcome.CANCELLED, "archive", "release")
+    assert renewals.latest(db).turns[0].is_archived
+
+
+def test_cancelled_attempts_stay_unverified_until_the_owner_has_seen_a_result(db):
+    renew_first(db, kind=Kind.UPDATE)
+    for outcome, done, count in [
+        (Outcome.CANCELLED, "install_updates", 1),
+        (Outcome.CANCELLED, "check_updates", 2),
+        (Outcome.FAILED, "check_updates", 0),
+        (Outcome.CANCELLED, "verify_member", 0),
+        (Outcome.CANCELLED, "install_updates", 1),
+    ]:
+        attempt(db, Kind.UPDATE, outcome, done)
+        assert len(renewals.unverified(db, 1)) == count
+    renewals.end(db, now())
+    assert renewals.unverified(db, 1) == []

@@ -70,7 +70,7 @@ class Turn:
     is_retry: bool = False
     """An earlier attempt in this renewal has failed, or was cancelled."""
     is_archived: bool = False
-    """Such an attempt has archived the files of its old system."""
+    """Such an attempt has archived the files of its old system, and has then let it leave."""
 
     @property
     def problem(self) -> str:

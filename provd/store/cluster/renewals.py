@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
+from itertools import takewhile
 from types import MappingProxyType
 
 from provd.domain.cluster.renewal import ROLLED, Pause, Renewal, Turn, Window
@@ -11,7 +12,7 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind
 from provd.store import hosts, leftovers, operations, steps
-from provd.store.cluster import safeguards
+from provd.store.cluster import safeguards, updates
 from provd.store.database import Db, moment, optional_moment, timestamp
 
 
@@ -101,7 +102,8 @@ def _turns(db: Db, renewal_id: int, kind: Kind) -> list[Turn]:
                       AND kind IN (:kind, :retry)) AS operation_id,
                   (since_operation, host_id) IN attempts AS is_retry,
                   host_id IN (SELECT host_id FROM attempts JOIN steps ON operation_id = id
-                               WHERE name = 'archive' AND outcome = 'done') AS is_archived
+                               WHERE name IN ('archive', 'release') AND outcome = 'done'
+                               GROUP BY id HAVING count(*) = 2) AS is_archived
              FROM renewal_hosts AS one WHERE renewal_id = :renewal ORDER BY position""",
         {"kind": kind, "retry": Kind.REJOIN if kind is Kind.REBUILD else kind, "renewal": renewal_id},
     ).fetchall()
@@ -125,6 +127,22 @@ def _failed_steps(db: Db, host_id: HostId, operation_id: OperationId) -> tuple[s
     """Without those that were repaired or dismissed since."""
     owed = leftovers.steps(db, host_id)
     return tuple(row.title for row in steps.not_done(db, operation_id) if row.name in owed)
+
+
+def unverified(db: Db, host_id: HostId) -> list[updates.Progress]:
+    """The last attempts of the active rollout that were cancelled before they had verified the host."""
+    rows = db.execute(
+        """SELECT id, outcome = 'cancelled' AND NOT EXISTS (
+                      SELECT * FROM steps WHERE operation_id = id
+                         AND name = 'verify_member' AND steps.outcome = 'done') AS is_open
+             FROM operations
+            WHERE host_id = ? AND outcome IS NOT NULL AND kind IN (
+                      SELECT kind FROM renewals
+                       WHERE renewals.ended_at IS NULL AND renewals.started_at <= operations.started_at)
+            ORDER BY id DESC""",
+        (host_id,),
+    ).fetchall()
+    return [updates.progress(db, row["id"]) for row in takewhile(lambda row: row["is_open"], rows)]
 
 
 def pause(db: Db, why: Pause | str) -> None:

@@ -267,11 +267,14 @@ class Update(Rebuild):
 
     async def start(self):
         await self.until_up()
+        self.offer_kernel()
+        await self.post("update", SHUT_DOWN)
+
+    def offer_kernel(self):
         self.kernel += 1
         packages.offer_updates(
             self.machine.root, [(f"proxmox-kernel-7.0.{self.kernel:02}-1-pve-signed", "", "7")]
         )
-        await self.post("update", SHUT_DOWN)
 
     async def until_up(self):
         with trio.fail_after(TIMEOUT):

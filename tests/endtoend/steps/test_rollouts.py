@@ -1,6 +1,7 @@
 """A rollout is resumed after a failure or a cancellation in each step of its operation.
 
-By default a seeded sample runs. PROVD_ALL_FAULTS=1 runs all, and PROVD_SEED=N draws another sample.
+One case breaks several steps in turn: each resumed attempt runs into the next fault. By default a seeded
+sample runs. PROVD_ALL_FAULTS=1 runs all, and PROVD_SEED=N draws another sample and other moments.
 """
 
 import os
@@ -9,7 +10,7 @@ from random import Random
 
 import pytest
 
-from deploy.lab.machine import packages
+from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_renewal import RENEWAL, until
 from endtoend.forked import start_provd
 from endtoend.steps.faults import install
@@ -22,6 +23,7 @@ from provd.domain.operations import Kind
 from provd.operations.kinds.registry import KINDS
 
 FAULTS = ("fail", "cancel")
+STEPS_PER_CASE = 8
 REQUESTS = {
     Kind.REBUILD: (RENEWAL, {"accept_untested": ["ceph", "qdevice", "replication"]}),
     Kind.UPDATE: ("/api/cluster/update", SHUT_DOWN),
@@ -34,11 +36,15 @@ def cases():
         random = Random(f"{kind} {os.environ.get('PROVD_SEED')}")
         names = [name for name in KINDS[kind].steps if name not in SCENARIOS[kind].lacks]
         every = [(name, fault, random.choice(["before", "after"])) for name in names for fault in FAULTS]
-        if not os.environ.get("PROVD_ALL_FAULTS"):
+        if os.environ.get("PROVD_ALL_FAULTS"):
+            by_fault = [[one for one in every if one[1] == fault] for fault in FAULTS]
+            starts = range(0, len(names), STEPS_PER_CASE)
+            plans = [breaks[start : start + STEPS_PER_CASE] for breaks in by_fault for start in starts]
+        else:
             # A rebuild is hardest to resume while the node is erased and out of the cluster.
             among = names[names.index("install") : names.index("join")] if kind is Kind.REBUILD else names
-            every = [random.choice([one for one in every if one[0] in among])]
-        yield from (pytest.param(kind, *one, id="-".join([kind, *one])) for one in every)
+            plans = [[random.choice([one for one in every if one[0] in among])]]
+        yield from (pytest.param(kind, breaks, id="-".join([kind, *breaks[0]])) for breaks in plans)
 
 
 async def archives(world):
@@ -46,8 +52,8 @@ async def archives(world):
     return [one for one in sources if one["kind"] == "archive"]
 
 
-@pytest.mark.parametrize(("kind", "step", "fault", "moment"), list(cases()))
-async def test_a_rollout_can_be_resumed(tmp_path, monkeypatch, kind, step, fault, moment):
+@pytest.mark.parametrize(("kind", "breaks"), list(cases()))
+async def test_a_rollout_can_be_resumed(tmp_path, monkeypatch, kind, breaks):
     async with open_world(tmp_path, members=SCENARIOS[kind].others, trusted=True) as world:
         scenario = SCENARIOS[kind](world)
         breakable = partial(start_provd, before=partial(install, scenario.faults))
@@ -55,48 +61,80 @@ async def test_a_rollout_can_be_resumed(tmp_path, monkeypatch, kind, step, fault
         await world.start()
         await scenario.set_up()
         world.begun = len(world.cluster.history())
-        if kind is Kind.UPDATE:
-            packages.offer_updates(scenario.machine.root, packages.KERNEL)
-        scenario.break_step(step, fault, moment)
-        await world.call("POST", *REQUESTS[kind], expect=202)
-        await until_started(world)
-        await scenario.wait(step)
-        assert not (scenario.faults / step).exists(), "the operation has not reached the step"
-        if fault == "cancel":
-            await world.call("POST", f"/api/operations/{scenario.running}/cancel")
-        await scenario.wait()
-        await until(world, "paused")
-        first = await archives(world)
-        assert bool(first) == (kind is Kind.REBUILD) or step in ("snapshot", "archive")
+        rollout = Rollout(scenario, kind)
+        for step, fault, moment in breaks:
+            print("===", step, fault, moment)
+            await rollout.reach(step, fault, moment)
+            if fault == "cancel":
+                await world.call("POST", f"/api/operations/{scenario.running}/cancel")
+            await rollout.until_paused(step)
+            if world.rows("SELECT outcome FROM operations ORDER BY id DESC LIMIT 1") == [("done",)]:
+                await scenario.post("repair")  # The node is finished, apart from the failed steps.
+                await scenario.wait()
+                await rollout.go_on()
+                await rollout.until_complete()
+        if rollout.is_active:
+            await rollout.go_on()
+            await rollout.until_complete()
 
-        await resume(scenario, kind)
-        renewal = await until(world, "ended_at", "paused")
+
+class Rollout:
+    """The operator of one rollout after the other."""
+
+    def __init__(self, scenario, kind):
+        self.scenario, self.world, self.kind = scenario, scenario.world, kind
+        self.is_active = False
+        self.archives = []
+
+    async def reach(self, step, fault, moment):
+        """A resumed attempt may not need the step. Then it succeeds, and a new rollout begins."""
+        scenario = self.scenario
+        for _ in range(2):
+            scenario.break_step(step, fault, moment)
+            await self.go_on()
+            await scenario.wait(step)
+            if not (scenario.faults / step).exists():
+                return
+            (scenario.faults / step).unlink()
+            await self.until_complete()
+        pytest.fail(f"the host in scenarios.py does not need the step {step}")
+
+    async def go_on(self):
+        """Start or resume it. A node outside the cluster is reset by hand."""
+        scenario, world = self.scenario, self.world
+        if self.kind is not Kind.REBUILD:
+            await scenario.until_up()
+        by_hand = self.kind is Kind.REBUILD and not world.member_states().get(NAME)
+        if self.is_active:
+            await world.call("POST", f"{RENEWAL}/resume")
+        else:
+            if self.kind is Kind.UPDATE:
+                scenario.offer_kernel()
+            write_file(scenario.machine.root / "opt/app/data", "for the archive")
+            await world.call("POST", *REQUESTS[self.kind], expect=202)
+            self.is_active = True
+        await world.when(partial(world.call, "GET", RENEWAL), has_started)
+        if by_hand:
+            await world.power_off(scenario.machine)
+            world.power_on(scenario.machine)
+
+    async def until_paused(self, step):
+        await self.scenario.wait()
+        await until(self.world, "paused")
+        found = await archives(self.world)
+        assert bool(found) == (self.kind is Kind.REBUILD) or step in ("snapshot", "archive")
+        self.archives += found
+
+    async def until_complete(self):
+        renewal = await until(self.world, "ended_at", "paused")
         assert (renewal["paused"], [one["state"] for one in renewal["hosts"]]) == (None, ["done"])
-        assert await scenario.leftovers() == {}
-        await scenario.recover()
-        await check_promises(scenario)
-        kept = await archives(world)
-        assert all(one in kept for one in first)
+        assert await self.scenario.leftovers() == {}
+        await self.scenario.recover()
+        await check_promises(self.scenario)
+        kept = await archives(self.world)
+        assert all(one in kept for one in self.archives)
+        self.is_active, self.archives = False, []
 
 
-async def until_started(world):
-    def is_decided(answer):
-        return answer["renewal"]["paused"] or answer["renewal"]["hosts"][0]["state"] != "waiting"
-
-    await world.when(partial(world.call, "GET", RENEWAL), is_decided)
-
-
-async def resume(scenario, kind):
-    """The operator repairs the failed steps of a finished node, and resets one outside the cluster."""
-    world = scenario.world
-    if world.rows("SELECT outcome FROM operations ORDER BY id DESC LIMIT 1") == [("done",)]:
-        await scenario.post("repair")
-        await scenario.wait()
-    if kind is not Kind.REBUILD:
-        await scenario.until_up()
-    by_hand = kind is Kind.REBUILD and not world.member_states().get(NAME)
-    await world.call("POST", f"{RENEWAL}/resume")
-    await until_started(world)
-    if by_hand:
-        await world.power_off(scenario.machine)
-        world.power_on(scenario.machine)
+def has_started(answer):
+    return answer["renewal"]["paused"] or answer["renewal"]["hosts"][0]["state"] != "waiting"

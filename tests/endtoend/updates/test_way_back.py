@@ -1,5 +1,7 @@
 """An update that breaks something stops there, and a bad kernel strands no member."""
 
+from functools import partial
+
 import pytest
 
 from bmc.emulators import open_redfish
@@ -9,7 +11,9 @@ from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, OFFER, TOOLS, offer_
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
 from endtoend.cluster.test_renewal import RENEWAL, until
+from endtoend.forked import start_provd
 from endtoend.recovery.faulty_programs import held
+from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, in_daemon, run, running, with_gpu
 from endtoend.updates.test_scheduled import last_run, open_window
 from endtoend.updates.test_update import UPDATE, calls, places
@@ -29,7 +33,8 @@ async def failed_update(world):
     return await world.operation({"id": first["operation_id"]})
 
 
-async def test_a_kernel_without_network_is_given_up(tmp_path):
+async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
+    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=partial(install, tmp_path)))
     async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), with_gpu(101, "pve2")]
@@ -37,7 +42,17 @@ async def test_a_kernel_without_network_is_given_up(tmp_path):
             offer_updates(machine.root, KERNEL)
         break_kernel(two.root, Defect.NO_NETWORK)
         before, boots = places(world), two.boots
+        (order := tmp_path / "check_kernel").write_text("cancel before")
         await world.call("POST", UPDATE, SHUT_DOWN, expect=202)
+
+        # A cancellation does not hide the result of the restart.
+        begun = "SELECT operation_id FROM steps WHERE name = 'check_kernel' AND started_at NOTNULL"
+        read = partial(world.call, "GET", RENEWAL)
+        await world.when(read, lambda _: world.rows(begun))
+        await world.call("POST", f"/api/operations/{world.rows(begun)[0][0]}/cancel")
+        order.unlink(missing_ok=True)
+        await until(world, "paused")
+        await world.call("POST", f"{RENEWAL}/resume")
         over = await failed_update(world)
         assert f"kernel {NEW_KERNEL} did not work, so pve2 has returned to {FIRST_KERNEL}" in over["cause"]
         assert "bridge port does not exist" in (await until(world, "paused"))["paused"]

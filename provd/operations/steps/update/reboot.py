@@ -31,7 +31,7 @@ SLOW_SECONDS = 600.0
 """For a command that writes to the boot partitions."""
 
 
-async def _has_restarted(context: Context, before: Running) -> bool:
+async def has_restarted(context: Context, before: Running) -> bool:
     """Raises `ClusterFailed`."""
     return (await restart_of(context).progress()).boot_id != before.boot_id
 
@@ -109,7 +109,7 @@ async def _undo_restart(context: Context) -> None:
                 if context.witness and await _is_offline(context):
                     return
             with suppress(ClusterFailed, HostKeyMismatch):
-                if await _withdraw(context, before) or await _has_restarted(context, before):
+                if await _withdraw(context, before) or await has_restarted(context, before):
                     return
             await pauses.wait()
 

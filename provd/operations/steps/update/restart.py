@@ -17,7 +17,8 @@ from provd.operations.steps.update import fencing, packages, reboot, shutdown
 from provd.operations.steps.update.verify import VERIFY_MEMBER
 from provd.preflight.running_member import GuestChoice
 from provd.store import steps
-from provd.store.cluster import maintenance, updates
+from provd.store.cluster import maintenance, renewals, updates
+from provd.store.host_changes import Change
 
 
 async def _checks(context: Context, found: Updates) -> Sequence[Check]:
@@ -52,6 +53,10 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
     node = context.node
     await context.resolve(reboot.WAIT_FOR_BOOT.name)  # That was about an earlier attempt.
     found = await packages.read_updates(context, refresh=False)
+    cancelled = context.fleet.store.read(lambda db: renewals.unverified(db, context.host_id))
+    await _take_over_installation(context, cancelled)
+    if not found.restart_due and await _take_over_restart(context, cancelled):
+        return "the cancelled attempt has restarted it"
     if not found.restart_due and not anyway:
         return "none is needed"
     if not context.update_progress.may_restart:
@@ -73,6 +78,31 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
     )
     await context.include(*(step.name for step in _steps(context, found, {one.name for one in checks})))
     return found.restart_due
+
+
+async def _take_over_installation(context: Context, cancelled: Sequence[updates.Progress]) -> None:
+    """Compare with the state before the first attempt. The owner may have stopped guests since."""
+    if first := next((one.before_apt for one in reversed(cancelled) if one.before_apt), None):
+        own = context.update_progress.before_apt
+        before = evolve(first, guests=own.guests if own is not None else ())
+        await context.fleet.change(lambda it: updates.set_before_apt(it.db, context.operation.id, before))
+
+
+async def _take_over_restart(context: Context, cancelled: Sequence[updates.Progress]) -> bool:
+    """Verify a restart whose result nobody has seen: a failed kernel would reach the next member."""
+    last = next((one for one in cancelled if one.before_restart), updates.Progress())
+    before, own = last.before_restart, context.operation.id
+    if before is None or not await reboot.has_restarted(context, before):
+        return False
+
+    def write(change: Change) -> None:
+        updates.set_before_restart(change.db, own, before)
+        updates.set_next_kernel(change.db, own, last.next_kernel)
+        updates.set_trial(change.db, own, last.old_kernel, reset_helps=False)
+
+    await context.fleet.change(write)
+    await context.include(reboot.CHECK_KERNEL.name)
+    return True
 
 
 def _steps(context: Context, found: Updates, checked: set[str]) -> list[Step]:
