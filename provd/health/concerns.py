@@ -59,7 +59,7 @@ def way_back(host: Host | None, contact: Contact) -> Action:
     if host is None or contact in (Contact.CUT_OFF, Contact.UNKNOWN):
         return CHECK_CLUSTER
     if contact is Contact.UNLISTED:
-        advice = "If it has left for good, remove the host instead."
+        advice = "If no machine will take its place, remove the host instead, with its saved settings."
     else:
         advice = "Start it, or replace it if it is dead."
     return on_page(host, "Replace…", "replace", "#replace", advice)

@@ -300,6 +300,18 @@ async def test_delnode_of_the_other_one_while_it_runs(lab: Lab) -> None:
     assert (await lab.run(lab.member, "pvecm", "delnode", "pve2")).status == 0
 
 
+async def test_delnode_of_one_of_two_dead_nodes_ends_the_quorum_and_leaves_a_lock(lab: Lab) -> None:
+    with lab.cluster.edit() as state:
+        state.timings.quorum_seen = 0
+    for number in (2, 3):
+        lab.cluster.add_member(f"pve{number}", f"127.77.0.{number}", online=False)
+    await lab.run(lab.member, "pvecm", "expected", "1")
+    assert (await lab.run(lab.member, "pvecm", "delnode", "pve2")).status == 0
+    assert not lab.cluster.read().quorate
+    await lab.run(lab.member, "pvecm", "expected", "1")
+    assert "got lock request timeout" in (await lab.run(lab.member, "pvecm", "delnode", "pve3")).err
+
+
 async def test_a_regained_quorum_is_seen_late(lab: Lab) -> None:
     """After `pvecm expected`, /cluster/status is wrong for two minutes. The HA status is not."""
     lab.cluster.add_member("pve2", "127.77.0.2", online=False)

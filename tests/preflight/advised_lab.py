@@ -1,6 +1,7 @@
 """A small homelab as plain values, and what provd refuses in it. The operation is always about pve3."""
 
 from functools import cached_property
+from unittest.mock import sentinel
 
 from attrs import evolve, frozen
 
@@ -29,6 +30,8 @@ class Lab:
     off: frozenset[str] = frozenset()
     dead: frozenset[str] = frozenset()
     """Unlike those that are off, these nodes cannot be started."""
+    removed: frozenset[str] = frozenset()
+    """The dead nodes that the cluster no longer lists."""
     lowered: bool = False
     maintenance: bool = False
     """Of pve2."""
@@ -47,7 +50,7 @@ class Lab:
     def cluster(self):
         members = tuple(evolve(one, online=self.is_up(one.name)) for one in THREE.nodes[-self.size :])
         votes = {"qdevice_votes": int(bool(self.qdevice)), "qdevice_online": self.qdevice != "down"}
-        found = evolve(THREE, nodes=members, **votes)
+        found = evolve(THREE, nodes=tuple(one for one in members if one.name not in self.removed), **votes)
         return evolve(found, quorate=self.lowered or found.spare_votes() >= 0)
 
     def is_up(self, *names):
@@ -88,7 +91,7 @@ class Lab:
                 old_system_is_off=has("--old-system-is-off"),
                 lower_expected_votes=has("--lower-expected-votes"),
             )
-            asked = evolve(asked, survey=facts.survey, newcomer=facts)
+            asked = evolve(asked, survey=facts.survey, newcomer=facts, snapshot=sentinel.saved_settings)
             names = ("access", "old_system", "quorum", "new_key", "ha")
             return [getattr(replacement, name)(asked) for name in names]
         if purpose in (Purpose.RESTART, Purpose.MAINTENANCE) and (member := _running_member(facts)).blocks:

@@ -26,6 +26,7 @@ WITH_OTHERS = [
     *({state: names} for state in ("off", "dead") for names in (PVE2, PVE3)),
     {"maintenance": True},
 ]
+TWO_AWAY = [{"off": PVE2 | PVE3}, {"dead": PVE2 | PVE3}]
 
 
 def written(lab, needs=(), **changes):
@@ -85,7 +86,23 @@ def lower_votes(lab, said):
     return not lab.qdevice and not lab.off and evolve(lab, lowered=True)
 
 
+def remove_dead(lab, said):
+    """A removal needs quorum, and ends the lowered votes."""
+    assert all(cost in said[0] for cost in ("never start", "HA may", "HA resets"))
+    if "pve2" in lab.off:
+        return None
+    for command, value in re.findall(r"`pvecm (\w+) (\w+)`", said[0]):
+        if command == "expected":
+            lab = evolve(lab, lowered=int(value) == lab.cluster.votes_without())
+        else:
+            assert (command, value in lab.cluster.offline) == ("delnode", True)
+            lab = written(lab, removed=lab.removed | {value}, lowered=False)
+    assert lab.cluster.quorate
+    return lab
+
+
 STEPS = {
+    r"If that is impossible, read.*": remove_dead,
     r"`(--migrate-guests)`": option(Purpose.REBUILD),
     r"`(--restart-guests)`": option(Purpose.REBUILD, Purpose.RESTART, Purpose.MAINTENANCE),
     r"`(--shut-down-guests)`": option(Purpose.RESTART),
@@ -149,6 +166,8 @@ def follow(lab, finished, way=()):
 def labs(**shape):
     """With up to two troubles at once, and a node that answers."""
     possible = TROUBLES + WITH_OTHERS * (shape["size"] > 1) + [WIPE] * (shape["purpose"] is Purpose.REMOVAL)
+    if shape["size"] == 3:
+        possible += TWO_AWAY
     for count in range(2 if shape["qdevice"] == "down" else 3):
         for chosen in combinations(possible, count):
             troubles = {key: value for one in reversed(chosen) for key, value in one.items()}
@@ -164,3 +183,11 @@ def test_each_refusal_leads_on(purpose, size, qdevice):
     for lab in labs(purpose=purpose, size=size, qdevice=qdevice):
         follow(lab, finished)
     assert any(lab.refusal() for lab in finished)
+
+
+@pytest.mark.parametrize("lowered", [False, True])
+@pytest.mark.parametrize("removed", [frozenset(), PVE2, PVE3])
+def test_two_dead_nodes_can_be_replaced_wherever_the_owner_has_stopped(removed, lowered):
+    finished = set()
+    follow(Lab(purpose=REPLACEMENT, size=3, dead=PVE2 | PVE3, removed=removed, lowered=lowered), finished)
+    assert {lab.removed >= PVE2 for lab in finished if not lab.refusal()} == {True}

@@ -180,3 +180,11 @@ def test_services_that_ha_has_recovered_or_disabled_need_no_warning():
 def test_a_missing_image_is_not_reported_as_a_risk_for_the_disks():
     facts = dead()
     assert checks.disks(evolve(facts, newcomer=evolve(facts.newcomer, image=None))) is None
+
+
+@pytest.mark.parametrize("is_lowered", [False, True])
+def test_only_one_check_says_what_to_do_about_another_dead_node(is_lowered):
+    rest = evolve(SURVEY, cluster=cluster(2, 2, quorate=True))
+    facts = evolve(dead(cluster(3, 2, 3, quorate=is_lowered)), newcomer=evolve(GOOD, survey=rest))
+    found = checks.run_replacement_checks(facts).blockers
+    assert [one.name for one in found if "pve2" in one.message + one.advice] == ["quorum"]

@@ -297,6 +297,8 @@ def remove_node(cluster: Cluster, name: str) -> None:
     with cluster.edit() as state:
         if state.quorate:
             delete_node(state, name)
+            if not state.quorate:  # The new file has ended the lowered votes.
+                state.lock_held_until = time.time() + state.timings.lock_expiry
             return
         state.lock_held_until = time.time() + state.timings.lock_expiry
     raise Refused(f"unable to open file '/etc/pve/corosync.conf.new.tmp.{os.getpid()}' - Permission denied")

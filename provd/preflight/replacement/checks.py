@@ -108,6 +108,9 @@ def quorum(facts: ReplacementFacts) -> Check | None:
 
 def has_quorum(name: str, cluster: Cluster, *, may_lower: bool) -> Check:
     votes = f"{cluster.votes_without()} of {cluster.expected_votes} votes present, {cluster.quorum} needed"
+    if _others_must_go(name, cluster):
+        state = "has quorum only with lowered votes" if cluster.quorate else "has no quorum"
+        return impossible(QUORUM, f"The cluster {state}.", votes, _start_or_remove(name, cluster))
     if cluster.quorate:
         return ok(QUORUM, f"The cluster has quorum without {name}.", votes)
     rest = cluster.without_node(name)
@@ -130,8 +133,31 @@ def has_quorum(name: str, cluster: Cluster, *, may_lower: bool) -> Check:
     return impossible(QUORUM, message, votes, advice)
 
 
+def _others_must_go(name: str, cluster: Cluster) -> bool:
+    """Whether no node can join until other offline nodes are back or removed."""
+    return (
+        bool(cluster.without_node(name).offline) and cluster.spare_votes() < 0 and not cluster.qdevice_votes
+    )
+
+
+def _start_or_remove(name: str, cluster: Cluster) -> str:
+    """Each removal raises the expected votes again, so the quorum may only last after the last one."""
+    steps = (
+        f"`pvecm expected {cluster.votes_without()}` and `pvecm delnode {one}`" for one in cluster.offline
+    )
+    return (
+        f"Bring {listed(cluster.without_node(name).offline)} back. If that is impossible, read "
+        "`provd manual replace-details`, and switch all offline nodes off: their old systems must never "
+        f"start in this network again. On a surviving node, run {', then at once '.join(steps)}. "
+        "HA resets it after a minute without quorum. "
+        "Repeat a pair that reports no quorum or a lock, which lasts two minutes. "
+        "The guests keep their configurations, and HA may start them, also from an older replica. Then "
+        "replace one node after the other."
+    )
+
+
 def new_key(facts: ReplacementFacts) -> Check | None:
-    if facts.cluster is None:
+    if facts.cluster is None or _others_must_go(facts.name, facts.cluster):
         return None
     if offline := listed(
         facts.cluster.with_back(facts.newcomer.away.changing).without_node(facts.name).offline
@@ -160,8 +186,10 @@ def snapshot(facts: ReplacementFacts) -> Check:
             "profile back.",
             advice="Before you override this, set its option `address` and the `network` of its profile.",
         )
-    age = duration(max(0, (facts.newcomer.at - facts.snapshot.taken_at).total_seconds()))
-    gets = f"{facts.name} gets the saved settings {facts.snapshot.id}, from {age} ago."
+    age = duration(
+        max(0, (facts.newcomer.at - (facts.current_at or facts.snapshot.taken_at)).total_seconds())
+    )
+    gets = f"{facts.name} gets the saved settings {facts.snapshot.id}, which were current {age} ago."
     if facts.unread:
         message = f"{gets} They are the newest readable ones: {facts.unread}."
         return warning("snapshot", message, advice="Repeat later changes on the new system.")
@@ -384,6 +412,8 @@ def run_replacement_checks(facts: ReplacementFacts) -> PreflightReport:
     names = _RUNNING_MEMBER | {one.name for one in own}
     if facts.candidate is not None:
         names |= {reach.UPLINK}  # The check `cards` has the same rule for another machine.
+    if facts.cluster is not None and _others_must_go(facts.name, facts.cluster):
+        names |= {"joining"}  # The check `quorum` has the whole way out.
     inherited = [one for one in run_checks(facts.newcomer).checks if one.name not in names]
     return PreflightReport(
         host_id=facts.host.id,
