@@ -295,10 +295,10 @@ def remove_node(cluster: Cluster, name: str) -> None:
     /etc/pve is read-only then, so the lock on corosync.conf cannot be released and has to expire.
     """
     with cluster.edit() as state:
-        if state.quorate:
+        if is_writable := state.quorate:
             delete_node(state, name)
-            if not state.quorate:  # The new file has ended the lowered votes.
-                state.lock_held_until = time.time() + state.timings.lock_expiry
-            return
-        state.lock_held_until = time.time() + state.timings.lock_expiry
+        if not state.quorate:  # The new file also ends lowered votes.
+            state.lock_held_until = time.time() + state.timings.lock_expiry
+    if is_writable:
+        return
     raise Refused(f"unable to open file '/etc/pve/corosync.conf.new.tmp.{os.getpid()}' - Permission denied")
