@@ -132,5 +132,5 @@ FINISH_PROFILE = Step(
     title="Finish the profile",
     do=partial(_profile, State.JOINING),
 )
-RESTART = Step(name="restart", title="Restart if the kernel needs it", do=_restart)
+RESTART = Step(name="restart", title="Restart if a package or setting needs it", do=_restart)
 CHECK_RESTART = Step(name="check_restart", title="Check whether it needs a restart", do=_check_restart)
