@@ -9,7 +9,9 @@ from provd.cluster.status.machine import Machine
 from provd.domain.cluster.cluster import HaService
 from provd.domain.cluster.fates import GuestRemains, Place, VolumeFate, fate_of
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
+from provd.domain.disks.selection import DiskList
 from provd.domain.hosts import Mac
+from provd.domain.installation.boot_mode import BootMode
 from provd.domain.machines.hardware import Disk
 from provd.domain.machines.identity import Identity
 from provd.domain.machines.power import PowerState
@@ -188,3 +190,35 @@ def test_only_one_check_says_what_to_do_about_another_dead_node(is_lowered):
     facts = evolve(dead(cluster(3, 2, 3, quorate=is_lowered)), newcomer=evolve(GOOD, survey=rest))
     found = checks.run_replacement_checks(facts).blockers
     assert [one.name for one in found if "pve2" in one.message + one.advice] == ["quorum"]
+
+
+def named(*names, **newcomer):
+    unseen = evolve(GOOD, contents={}, hardware=None, plan=evolve(GOOD.plan, disks=names), **newcomer)
+    return evolve(dead(disks=names), newcomer=unseen)
+
+
+@pytest.mark.parametrize(
+    ("name", "old", "serial", "asks"),
+    [
+        ("largest disk", OLD, TANK.serial, True),
+        ("largest disk", OLD, SYSTEM.serial, True),
+        ("largest disk", None, TANK.serial, True),
+        ("/dev/sdb", OLD, TANK.serial, True),
+        ("largest disk", OLD, "USED1234", False),
+        ("smallest disk", None, TANK.serial, False),
+        (TANK.serial, OLD, TANK.serial, False),
+        (TANK.serial, None, TANK.serial, False),
+    ],
+)
+def test_a_rule_or_a_kernel_name_takes_no_disk_of_the_dead_node_without_a_question(name, old, serial, asks):
+    new = Disk(device="/dev/nvme0n1", serial="NEW1234", size=1 << 38, contents=())
+    used = Disk(device="/dev/sdb", serial=serial, size=1 << 42, contents=(Content(ZFS, "tank"),))
+    selection = evolve(named(name), old=old).disk_selection.after_list(DiskList((new, used)))
+    assert (bool(selection.question), bool(selection.erased)) == (asks, not asks)
+    if asks:
+        assert selection.decided([serial]).erased == (used,)
+
+
+@pytest.mark.parametrize(("name", "blocks"), [("/dev/sdb", True), ("/dev/vda", False), ("NEW1234", False)])
+def test_without_an_inspection_a_kernel_name_must_not_fit_a_data_disk(name, blocks):
+    assert checks.disks(named(name, boot_mode=BootMode.PLAIN)).blocks == blocks

@@ -72,7 +72,7 @@ class DiskSelection:
     takes_blank: bool = False
     """With `only_blank`: if the names mean no blank disks, the only blank ones take their place."""
     spared: tuple[str, ...] | None = ()
-    """With `only_blank`: these disks may have data although they look blank. None: any disk may."""
+    """These disks of a dead node may have data, even if they look blank. None: any disk may."""
     seen: DiskList | None = None
     """The last list of the machine during this rebuild."""
     current: bool = False
@@ -143,6 +143,11 @@ class DiskSelection:
             raise UnclearDisk(
                 f"{disk.described} {_data(disk)}, and its name can belong to another disk at each boot"
             )
+        stable = [name for name in self.names if form_of(name) in (Form.SERIAL, Form.LINK)]
+        for disk in chosen:
+            is_spared = not disk.blank if self.spared is None else _is_among(disk, self.spared)
+            if is_spared and not _is_among(disk, stable):
+                raise UnclearDisk(f"{disk.described} {_data(disk)}, and the old system may have used it")
         return chosen
 
     def _resolve_blank(self, disks: Sequence[Disk]) -> tuple[Disk, ...]:
@@ -167,7 +172,7 @@ class DiskSelection:
     def _why_kept(self, disk: Disk) -> str:
         if not disk.blank:
             return _data(disk)
-        if self.spared is None or any(is_called(disk, name) for name in self.spared):
+        if self.spared is None or _is_among(disk, self.spared):
             return "looks blank, but the old system may have used it"
         return "is a USB drive" if disk.usb else ""
 
@@ -331,6 +336,10 @@ class DiskSelection:
             named = resolve(self.names, [evolve(disk, system=False) for disk in found.disks])
             return {disk.device for disk in used} == {disk.device for disk in named}
         return False
+
+
+def _is_among(disk: Disk, names: Sequence[str]) -> bool:
+    return any(is_called(disk, name) for name in names)
 
 
 def _data(disk: Disk) -> str:

@@ -12,7 +12,7 @@ from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Cluster, Node, Survey
 from provd.domain.cluster.fates import Fate
 from provd.domain.cluster.untested import Untested
-from provd.domain.disks.names import Form, form_of
+from provd.domain.disks.names import Form, family, form_of
 from provd.domain.disks.recognition import is_called
 from provd.domain.disks.resolution import UnclearDisk, resolve
 from provd.domain.disks.selection import DiskList, DiskSelection
@@ -79,9 +79,8 @@ def access(facts: ReplacementFacts) -> Check | None:
         message = "The cluster does not respond, and provd has no saved configuration of it with this node."
         return impossible("member", message, advice="Start a node, and run `provd cluster check`.")
     if facts.member is None and facts.snapshot is None:
-        return impossible(
-            "member", f"{facts.name} has never been in the cluster.", advice="Rebuild it instead."
-        )
+        message = f"{facts.name} is not in the cluster, and has no saved settings."
+        return impossible("member", message, advice="Rebuild it instead.")
     if not facts.newcomer.credentials.ssh_key:
         message = "provd needs its own SSH key to give the cluster a new corosync key."
         return impossible("member", message, advice="Run `provd cluster connect`.")
@@ -261,6 +260,10 @@ def disks(facts: ReplacementFacts) -> Check | None:
     ]:
         message = f"This data disk of {facts.name} would be erased: {listed([one.detailed for one in data])}."
         return blocked("disks", message, advice="Name the new system disk.")
+    kinds = set() if selection.expects_list else set(map(family, named)) - {""}
+    if data := [one for one in facts.old_disks if not one.system and family(one.device) in kinds]:
+        message = f"After a change of disks, a kernel name can mean {listed([one.detailed for one in data])}."
+        return blocked("disks", message, advice="Name the new system disk by its serial number.")
     try:
         chosen = resolve(named, facts.new_disks) if facts.new_disks is not None else ()
     except UnclearDisk as exc:

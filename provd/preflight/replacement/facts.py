@@ -153,7 +153,7 @@ class ReplacementFacts:
     def disk_selection(self) -> DiskSelection:
         shown = self.newcomer.disk_selection
         if self.request.disks:
-            return shown
+            return evolve(shown, spared=self._unnamed())
         return DiskSelection(
             names=shown.names,
             expects_list=shown.expects_list,
@@ -161,6 +161,12 @@ class ReplacementFacts:
             takes_blank=not any(one.system and one.usb for one in self.old_disks),
             spared=self._spared(),
         )
+
+    def _unnamed(self) -> tuple[str, ...] | None:
+        """A rule or a kernel name can come to mean a disk that the checks have not warned about."""
+        old, spared = self.old_disks, self._spared()
+        system = [stable_name(one, old) for one in old if one.system and one.device not in self.request.disks]
+        return (*spared, *system) if old and spared is not None and all(system) else None
 
     def _spared(self) -> tuple[str, ...] | None:
         """A disk that a guest or a server uses without a file system can look blank."""
