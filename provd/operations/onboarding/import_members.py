@@ -28,7 +28,7 @@ from provd.domain.machines.identity import Identity, Match, compare
 from provd.operations.allocator import Allocator
 from provd.operations.hardware_history import replace_hardware
 from provd.operations.onboarding.defaults import propose_defaults
-from provd.operations.onboarding.server_type import choose_server_type, type_for_members
+from provd.operations.onboarding.server_type import choose_server_type, is_placeholder, type_for_members
 from provd.operations.registration import HostDefinition, HostRegistry
 from provd.profile.cards import read_cards
 from provd.profile.present import read_present
@@ -112,6 +112,8 @@ class MemberImporter:
                 skipped[node.name] = str(exc) or f"no response within {READ_SECONDS:.0f} s"
 
         async with self._lock:
+            if server_type:
+                await self.fleet.change(partial(self._give_type, server_type=server_type, by=by))
             async with trio.open_nursery() as nursery:
                 for node in cluster.nodes:
                     is_missing = self.fleet.store.read(partial(_is_missing, name=node.name))
@@ -131,6 +133,18 @@ class MemberImporter:
         self.skipped.clear()
         self.skipped.update(skipped)
         return skipped
+
+    def _give_type(self, change: Change, *, server_type: str, by: str) -> None:
+        """Connect imports before the owner can choose, so a choice also counts for its unused hosts."""
+        has_raid = bool(self.server_types.current[server_type].disks)
+        for host in hosts.everyone(change.db):
+            is_unused = host.state is State.READY and operations.last_kind(change.db, host.id) is None
+            if is_unused and is_placeholder(self.server_types, host.server_type):
+                if has_raid and len(host.options.disks or ()) == 1:
+                    hosts.set_options(change.db, host.id, evolve(host.options, disks=None))
+                now = hosts.get(change.db, host.id)
+                wanted = HostDefinition(mac=now.mac, server_type=server_type, options=now.options)
+                self.registry.update(change, now, wanted, by)
 
     async def _remember_hosted(self, cluster: Cluster) -> None:
         def hosted(db: Db) -> set[str]:

@@ -9,9 +9,14 @@ DEFAULT = "default"
 IMPORTED = "imported"
 
 
+def is_placeholder(server_types: ServerTypes, key: str) -> bool:
+    """Whether it is the type that `type_for_members` adds, which nobody has chosen."""
+    return key == IMPORTED and key not in server_types.from_file and len(server_types.current) > 1
+
+
 def default_server_type(server_types: ServerTypes) -> str | None:
     """None: an operator has to choose."""
-    known = list(server_types.current)
+    known = [key for key in server_types.current if not is_placeholder(server_types, key)]
     return DEFAULT if DEFAULT in known else known[0] if len(known) == 1 else None
 
 

@@ -76,7 +76,10 @@ async def test_token_and_key_belong_only_to_the_named_cluster(named):
     second["fingerprint"] = world.cluster.fingerprint("pve2")
     await connect(world, **second)
     await world.member_up("pve1")
-    await world.call("POST", "/api/cluster/import", {})
+    await world.call("POST", "/api/cluster/import", {"server_type": ""})
+    for key in ("gpu", "compute"):  # Only the first choice counts, as if Connect had imported nothing.
+        await world.call("POST", "/api/cluster/import", {"server_type": key})
+        assert [one["server_type"] for one in (await hosts_of(world)).values()] == ["gpu"] * 3
 
     await restart_with(world, join_fingerprint=OTHER)
     before = access_in(world)
