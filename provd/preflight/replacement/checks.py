@@ -79,7 +79,7 @@ def access(facts: ReplacementFacts) -> Check | None:
         message = "The cluster does not respond, and provd has no saved configuration of it with this node."
         return impossible("member", message, advice="Start a node, and run `provd cluster check`.")
     if facts.member is None and facts.snapshot is None:
-        message = f"{facts.name} is not in the cluster, and has no saved settings."
+        message = f"The cluster does not list {facts.name}, and provd has no saved settings of it."
         return impossible("member", message, advice="Rebuild it instead.")
     if not facts.newcomer.credentials.ssh_key:
         message = "provd needs its own SSH key to give the cluster a new corosync key."
