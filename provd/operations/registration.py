@@ -15,6 +15,7 @@ from provd.domain.machines.identity import HostIdentity, Identity, parse_label
 from provd.installer.plan import make_plan
 from provd.netboot.power.passwords import PowerPasswords, without_passwords
 from provd.operations.allocator import Allocator
+from provd.operations.onboarding.server_type import IMPORTED, awaits_type
 from provd.store import hosts, operations
 from provd.store.cluster import member_machines
 from provd.store.database import Db
@@ -54,6 +55,10 @@ class HostRegistry:
         """Raises `Invalid` if the host could not be installed, and `Conflict` if MAC or name are in use."""
         server_type = self._server_type(wanted.server_type)
         name = _fixed_name(change.db, wanted) or allocator.hostname(server_type.hostname_prefix)
+        if (imported := self._imported(change.db, wanted)) is not None:
+            hosts.set_mac(change.db, imported.id, wanted.mac)
+            hosts.set_options(change.db, imported.id, HostOptions())
+            return self.update(change, hosts.get(change.db, imported.id), wanted, by)
         label = hosts.label_seen(change.db, wanted.mac)
         options = without_passwords(wanted.options)
         if options.address is None and server_type.addresses is not None:
@@ -77,6 +82,18 @@ class HostRegistry:
             )
         )
         return self._protect(change, host, wanted.protected, by) if wanted.protected else host
+
+    def _imported(self, db: Db, wanted: HostDefinition) -> Host | None:
+        """The host that Connect has made of this machine, unless the owner has used or configured it."""
+        if wanted.server_type == IMPORTED or IMPORTED not in self._server_types.current:
+            return None
+        name = _fixed_name(db, evolve(wanted, hostname=None))
+        if name is None or name not in hosts.hostnames(db):
+            return None
+        host = hosts.named(db, name)
+        is_mac_free = all(one.id == host.id for one in hosts.find_by_mac(db, [wanted.mac]))
+        is_plain = evolve(host.options, disks=None) == HostOptions()
+        return host if is_mac_free and is_plain and awaits_type(db, self._server_types, host) else None
 
     def update(self, change: Change, host: Host, wanted: HostDefinition, by: str) -> Host:
         """Change only what differs. Without a `serial` or `protected`, the host keeps its own.

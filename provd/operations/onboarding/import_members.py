@@ -28,7 +28,7 @@ from provd.domain.machines.identity import Identity, Match, compare
 from provd.operations.allocator import Allocator
 from provd.operations.hardware_history import replace_hardware
 from provd.operations.onboarding.defaults import propose_defaults
-from provd.operations.onboarding.server_type import choose_server_type, is_placeholder, type_for_members
+from provd.operations.onboarding.server_type import awaits_type, choose_server_type, type_for_members
 from provd.operations.registration import HostDefinition, HostRegistry
 from provd.profile.cards import read_cards
 from provd.profile.present import read_present
@@ -135,11 +135,9 @@ class MemberImporter:
         return skipped
 
     def _give_type(self, change: Change, *, server_type: str, by: str) -> None:
-        """Connect imports before the owner can choose, so a choice also counts for its unused hosts."""
         has_raid = bool(self.server_types.current[server_type].disks)
         for host in hosts.everyone(change.db):
-            is_unused = host.state is State.READY and operations.last_kind(change.db, host.id) is None
-            if is_unused and is_placeholder(self.server_types, host.server_type):
+            if awaits_type(change.db, self.server_types, host):
                 if has_raid and len(host.options.disks or ()) == 1:
                     hosts.set_options(change.db, host.id, evolve(host.options, disks=None))
                 now = hosts.get(change.db, host.id)

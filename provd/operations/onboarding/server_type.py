@@ -2,8 +2,12 @@
 
 from provd.config.server_types import ServerTypes
 from provd.domain.errors import Invalid
+from provd.domain.hosts import Host
+from provd.domain.lifecycle import State
 from provd.settings import keys
 from provd.settings.settings import DEFAULT_TYPE, Settings
+from provd.store import operations
+from provd.store.database import Db
 
 DEFAULT = "default"
 IMPORTED = "imported"
@@ -12,6 +16,12 @@ IMPORTED = "imported"
 def is_placeholder(server_types: ServerTypes, key: str) -> bool:
     """Whether it is the type that `type_for_members` adds, which nobody has chosen."""
     return key == IMPORTED and key not in server_types.from_file and len(server_types.current) > 1
+
+
+def awaits_type(db: Db, server_types: ServerTypes, host: Host) -> bool:
+    """Connect imports before the owner can choose, so a later choice still counts for an unused host."""
+    is_unused = host.state is State.READY and operations.last_kind(db, host.id) is None
+    return is_unused and is_placeholder(server_types, host.server_type)
 
 
 def default_server_type(server_types: ServerTypes) -> str | None:

@@ -77,6 +77,11 @@ async def test_token_and_key_belong_only_to_the_named_cluster(named):
     await connect(world, **second)
     await world.member_up("pve1")
     await world.call("POST", "/api/cluster/import", {"server_type": ""})
+    imported = (await hosts_of(world))["pve2"]
+    by_hand = {"mac": imported["mac"], "server_type": "gpu", "hostname": "pve2"}
+    await world.call("POST", "/api/hosts", by_hand | {"mac": "02:00:00:00:99:99"}, expect=409)
+    assert (await world.call("POST", "/api/hosts", by_hand, expect=201))["id"] == imported["id"]
+    await world.call("POST", "/api/hosts", by_hand, expect=409)
     for key in ("gpu", "compute"):  # Only the first choice counts, as if Connect had imported nothing.
         await world.call("POST", "/api/cluster/import", {"server_type": key})
         assert [one["server_type"] for one in (await hosts_of(world)).values()] == ["gpu"] * 3
