@@ -222,3 +222,11 @@ def test_a_rule_or_a_kernel_name_takes_no_disk_of_the_dead_node_without_a_questi
 @pytest.mark.parametrize(("name", "blocks"), [("/dev/sdb", True), ("/dev/vda", False), ("NEW1234", False)])
 def test_without_an_inspection_a_kernel_name_must_not_fit_a_data_disk(name, blocks):
     assert checks.disks(named(name, boot_mode=BootMode.PLAIN)).blocks == blocks
+
+
+@pytest.mark.parametrize(("system", "guests"), [(evolve(SYSTEM, serial=""), ()), (SYSTEM, "no response")])
+@pytest.mark.parametrize(("name", "asks"), [("largest disk", True), (TANK.serial, False)])
+def test_a_data_disk_that_looks_blank_stays_spared_if_other_facts_are_missing(system, guests, name, asks):
+    old = with_machine(OLD, Machine(Identity(disks=(system, TANK)), {system.device: (RUNNING_SYSTEM,)}))
+    selection = evolve(named(name), old=old, guests=guests).disk_selection
+    assert bool(selection.after_list(DiskList((evolve(TANK, size=1 << 42, contents=()),))).question) == asks

@@ -73,6 +73,8 @@ class DiskSelection:
     """With `only_blank`: if the names mean no blank disks, the only blank ones take their place."""
     spared: tuple[str, ...] | None = ()
     """These disks of a dead node may have data, even if they look blank. None: any disk may."""
+    spares_used: bool = False
+    """provd cannot recognize the system disk of a dead node, so each disk that is not blank may be it."""
     seen: DiskList | None = None
     """The last list of the machine during this rebuild."""
     current: bool = False
@@ -145,7 +147,7 @@ class DiskSelection:
             )
         stable = [name for name in self.names if form_of(name) in (Form.SERIAL, Form.LINK)]
         for disk in chosen:
-            is_spared = not disk.blank if self.spared is None else _is_among(disk, self.spared)
+            is_spared = self._is_spared(disk) or (self.spares_used and not disk.blank)
             if is_spared and not _is_among(disk, stable):
                 raise UnclearDisk(f"{disk.described} {_data(disk)}, and the old system may have used it")
         return chosen
@@ -169,10 +171,13 @@ class DiskSelection:
             raise UnclearDisk("the blank disks differ in size")
         return free
 
+    def _is_spared(self, disk: Disk) -> bool:
+        return self.spared is None or _is_among(disk, self.spared)
+
     def _why_kept(self, disk: Disk) -> str:
         if not disk.blank:
             return _data(disk)
-        if self.spared is None or _is_among(disk, self.spared):
+        if self._is_spared(disk):
             return "looks blank, but the old system may have used it"
         return "is a USB drive" if disk.usb else ""
 

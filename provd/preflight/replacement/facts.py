@@ -153,7 +153,7 @@ class ReplacementFacts:
     def disk_selection(self) -> DiskSelection:
         shown = self.newcomer.disk_selection
         if self.request.disks:
-            return evolve(shown, spared=self._unnamed())
+            return self._sparing_unnamed(shown)
         return DiskSelection(
             names=shown.names,
             expects_list=shown.expects_list,
@@ -162,11 +162,12 @@ class ReplacementFacts:
             spared=self._spared(),
         )
 
-    def _unnamed(self) -> tuple[str, ...] | None:
+    def _sparing_unnamed(self, shown: DiskSelection) -> DiskSelection:
         """A rule or a kernel name can come to mean a disk that the checks have not warned about."""
         old, spared = self.old_disks, self._spared()
         system = [stable_name(one, old) for one in old if one.system and one.device not in self.request.disks]
-        return (*spared, *system) if old and spared is not None and all(system) else None
+        names = None if spared is None else (*spared, *filter(None, system))
+        return evolve(shown, spared=names, spares_used=not old or not all(system))
 
     def _spared(self) -> tuple[str, ...] | None:
         """A disk that a guest or a server uses without a file system can look blank."""
