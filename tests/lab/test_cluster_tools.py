@@ -312,6 +312,15 @@ async def test_delnode_of_one_of_two_dead_nodes_ends_the_quorum_and_leaves_a_loc
     assert "got lock request timeout" in (await lab.run(lab.member, "pvecm", "delnode", "pve3")).err
 
 
+async def test_an_unreachable_qdevice_stays_expected(lab: Lab) -> None:
+    lab.cluster.add_member("pve2", "127.77.0.2", online=False)
+    with lab.cluster.edit() as state:
+        state.qdevice = {"State": "Connecting"}
+        state.expected_votes = state.configured_votes
+    assert (await lab.run(lab.member, "pvecm", "expected", "1")).status == 0
+    assert (lab.cluster.read().expected_votes, lab.cluster.read().quorate) == (2, False)
+
+
 async def test_a_regained_quorum_is_seen_late(lab: Lab) -> None:
     """After `pvecm expected`, /cluster/status is wrong for two minutes. The HA status is not."""
     lab.cluster.add_member("pve2", "127.77.0.2", online=False)

@@ -26,7 +26,7 @@ class Lab:
     purpose: Purpose | str
     size: int
     qdevice: str = ""
-    """`up` or `down`."""
+    """`up`, `down`, or `gone` for good."""
     off: frozenset[str] = frozenset()
     dead: frozenset[str] = frozenset()
     """Unlike those that are off, these nodes cannot be started."""
@@ -49,7 +49,7 @@ class Lab:
     @cached_property
     def cluster(self):
         members = tuple(evolve(one, online=self.is_up(one.name)) for one in THREE.nodes[-self.size :])
-        votes = {"qdevice_votes": int(bool(self.qdevice)), "qdevice_online": self.qdevice != "down"}
+        votes = {"qdevice_votes": int(bool(self.qdevice)), "qdevice_online": self.qdevice in ("", "up")}
         found = evolve(THREE, nodes=tuple(one for one in members if one.name not in self.removed), **votes)
         return evolve(found, quorate=self.lowered or found.spare_votes() >= 0)
 

@@ -91,9 +91,14 @@ def remove_dead(lab, said):
     assert all(cost in said[0] for cost in ("never start", "HA may", "HA resets"))
     if "pve2" in lab.off:
         return None
-    for command, value in re.findall(r"`pvecm (\w+) (\w+)`", said[0]):
+    for command, value in re.findall(r"`(?:pvecm|corosync-quorumtool) (\S+) (\w+)`", said[0]):
         if command == "expected":
-            lab = evolve(lab, lowered=int(value) == lab.cluster.votes_without())
+            lab = evolve(lab, lowered=not lab.qdevice and int(value) == lab.cluster.votes_without())
+        elif command == "-v":
+            lab = evolve(lab, lowered=int(value) >= lab.cluster.quorum)
+        elif command == "qdevice":
+            assert (value, lab.cluster.offline) == ("remove", ())
+            lab = written(lab, qdevice="", lowered=False)
         else:
             assert (command, value in lab.cluster.offline) == ("delnode", True)
             lab = written(lab, removed=lab.removed | {value}, lowered=False)
@@ -112,7 +117,9 @@ STEPS = {
     r"is dead, replace it|replace a dead one|Replace a node that is dead": replace,
     r"`pvecm delnode NAME`": lambda lab, _: lab.dead and written(lab) and OWNER,
     r"Start (it|them|another node)|Bring [^.]*(pve\d|node)[^.]* back( until `pvecm status`)?": start,
-    r"the QDevice back|Start corosync-qnetd": lambda lab, _: evolve(lab, qdevice="up"),
+    r"the QDevice back|Start corosync-qnetd": lambda lab, _: (
+        lab.qdevice != "gone" and evolve(lab, qdevice="up")
+    ),
     r"`pvecm qdevice remove`(.*`pvecm qdevice setup ADDRESS`)?": lambda lab, _: written(
         lab, PVE2 | PVE3, qdevice=""
     ),
@@ -134,7 +141,7 @@ STEPS = {
     r"recover them from their replicas": lambda lab, _: written(lab, PVE3) and OWNER,
     r"switch it off, then run `pvecm expected 1` and `pvecm delnode pve3`": lambda lab, _: OWNER,
     r"To reinstall the only node, back up.*|Let another node join first.*": lambda lab, _: (
-        lab.size == 1 and OWNER
+        len(lab.cluster.nodes) == 1 and OWNER
     ),
 }
 """What each step makes of the lab. It is false if the step does not work there now."""
@@ -191,3 +198,14 @@ def test_two_dead_nodes_can_be_replaced_wherever_the_owner_has_stopped(removed, 
     finished = set()
     follow(Lab(purpose=REPLACEMENT, size=3, dead=PVE2 | PVE3, removed=removed, lowered=lowered), finished)
     assert {lab.removed >= PVE2 for lab in finished if not lab.refusal()} == {True}
+
+
+@pytest.mark.parametrize("lowered", [False, True])
+@pytest.mark.parametrize("removed", [frozenset(), PVE3])
+@pytest.mark.parametrize(("qdevice", "ends"), [("gone", {""}), ("down", {"up", ""})])
+def test_a_dead_node_can_be_replaced_without_its_qdevice(qdevice, ends, removed, lowered):
+    first = Lab(purpose=REPLACEMENT, size=2, qdevice=qdevice, dead=PVE3, removed=removed, lowered=lowered)
+    assert any(one.advice.startswith("Bring the QDevice back.") for one in first.refusal())
+    finished = set()
+    follow(first, finished)
+    assert {lab.qdevice for lab in finished if not lab.refusal()} == ends

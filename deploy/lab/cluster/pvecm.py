@@ -88,7 +88,9 @@ def set_expected(machine: Machine, cluster: Cluster, call: Call) -> int:
     if wanted < max(partition.votes, 1) or loses_quorum or not machine.read().corosync:
         return _die("Unable to set expected votes: CS_ERR_INVALID_PARAM", 1)
     with cluster.edit() as state:
-        had_quorum, state.expected_votes = state.quorate, wanted
+        # corosync silently adds the vote of a QDevice again, even if that is unreachable.
+        least = partition.votes - partition.qdevice_votes + bool(state.qdevice)
+        had_quorum, state.expected_votes = state.quorate, max(wanted, least)
         if state.quorate and not had_quorum:
             state.quorum_regained_at = time.time()
     return 0

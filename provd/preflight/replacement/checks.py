@@ -108,16 +108,14 @@ def quorum(facts: ReplacementFacts) -> Check | None:
 def has_quorum(name: str, cluster: Cluster, *, may_lower: bool) -> Check:
     votes = f"{cluster.votes_without()} of {cluster.expected_votes} votes present, {cluster.quorum} needed"
     if _others_must_go(name, cluster):
-        state = "has quorum only with lowered votes" if cluster.quorate else "has no quorum"
+        state = "has quorum only with votes that were set by hand" if cluster.quorate else "has no quorum"
         return impossible(QUORUM, f"The cluster {state}.", votes, _start_or_remove(name, cluster))
     if cluster.quorate:
         return ok(QUORUM, f"The cluster has quorum without {name}.", votes)
     rest = cluster.without_node(name)
     if not (lowered := votes_to_lower(cluster, name)):
-        missing = listed([*rest.offline, *([] if cluster.qdevice_online else ["the QDevice"])])
-        return impossible(
-            QUORUM, "The cluster has no quorum.", votes, f"Bring {missing or 'more votes'} back."
-        )
+        advice = f"Bring {_missing(name, cluster) or 'more votes'} back."
+        return impossible(QUORUM, "The cluster has no quorum.", votes, advice)
     survivors = listed([node.name for node in rest.nodes])
     message = (
         f"{survivors} has no quorum without {name}. provd can lower the expected votes "
@@ -132,26 +130,35 @@ def has_quorum(name: str, cluster: Cluster, *, may_lower: bool) -> Check:
     return impossible(QUORUM, message, votes, advice)
 
 
+def _missing(name: str, cluster: Cluster) -> str:
+    return listed([*cluster.without_node(name).offline, *([] if cluster.qdevice_online else ["the QDevice"])])
+
+
 def _others_must_go(name: str, cluster: Cluster) -> bool:
-    """Whether no node can join until other offline nodes are back or removed."""
-    return (
-        bool(cluster.without_node(name).offline) and cluster.spare_votes() < 0 and not cluster.qdevice_votes
-    )
+    """Whether no node can join until other offline nodes or the QDevice are back or removed."""
+    qdevice_helps = cluster.qdevice_votes and cluster.qdevice_online
+    return bool(_missing(name, cluster)) and cluster.spare_votes() < 0 and not qdevice_helps
 
 
 def _start_or_remove(name: str, cluster: Cluster) -> str:
-    """Each removal raises the expected votes again, so the quorum may only last after the last one."""
-    steps = (
-        f"`pvecm expected {cluster.votes_without()}` and `pvecm delnode {one}`" for one in cluster.offline
-    )
+    """Each removal restores the configured votes, so the quorum may only last after the last one."""
+    regain = f"pvecm expected {cluster.votes_without()}"
+    removals = [f"pvecm delnode {one}" for one in cluster.offline]
+    afterwards = "one node after the other"
+    if cluster.qdevice_votes:
+        # corosync always expects the votes of a QDevice, so the survivor gets more votes instead.
+        regain = f"corosync-quorumtool -v {cluster.expected_votes}"
+        removals.append("pvecm qdevice remove")
+        afterwards = "each dead node. Without a new QDevice, two nodes lose their quorum if either one fails"
+    steps = (f"`{regain}` and `{one}`" for one in removals)
     return (
-        f"Bring {listed(cluster.without_node(name).offline)} back. If that is impossible, read "
+        f"Bring {_missing(name, cluster)} back. If that is impossible, read "
         "`provd manual replace-details`, and switch all offline nodes off: their old systems must never "
         f"start in this network again. On a surviving node, run {', then at once '.join(steps)}. "
         "HA resets it after a minute without quorum. "
         "Repeat a pair that reports no quorum or a lock, which lasts two minutes. "
         "The guests keep their configurations, and HA may start them, also from an older replica. Then "
-        "replace one node after the other."
+        f"replace {afterwards}."
     )
 
 
