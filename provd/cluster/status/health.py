@@ -8,6 +8,7 @@ from attrs import frozen
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import FIELDS, Cluster, Node, Survey
+from provd.domain.cluster.quorum import WITHOUT_QDEVICE
 from provd.domain.errors import HostKeyMismatch, SshFailed
 from provd.system.ssh import AuthRefused
 
@@ -146,7 +147,8 @@ def judge_quorum(cluster: Cluster) -> Iterator[Check]:
             lost,
             votes,
             "Bring its other nodes back. Use `pvecm expected` only if they are off and stay off: HA may then "
-            "start their guests, and a guest that runs twice destroys its shared disks.",
+            "start their guests, and a guest that runs twice destroys its shared disks."
+            + ("" if cluster.qdevice_online else f" {WITHOUT_QDEVICE}."),
         )
     elif len(cluster.nodes) == 1:
         yield warning(

@@ -8,6 +8,9 @@ from attrs import frozen
 
 from provd.domain.cluster.cluster import Cluster
 
+WITHOUT_QDEVICE = "If a QDevice is lost too, that command gives no quorum: see `provd manual replace-details`"
+"""Follows the advice `pvecm expected`, because corosync always expects the votes of a QDevice."""
+
 
 class Quorum(Enum):
     """What the other members face while one leaves or joins."""

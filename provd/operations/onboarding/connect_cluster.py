@@ -25,6 +25,7 @@ from provd.config import fields
 from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import parse_cluster_name
+from provd.domain.cluster.quorum import WITHOUT_QDEVICE
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, SshFailed, StoreError
 from provd.domain.hosts import IPAddress
 from provd.domain.text.secrets import Secret
@@ -276,6 +277,6 @@ async def _cluster_of(
         raise Conflict(
             f"the node {root.node_name} has no quorum, so {status.name} is read-only. Start the other "
             "nodes, or enter the address of another one. If all others are dead, switch them off and run "
-            "`pvecm expected 1` on this one: HA may then start their guests here"
+            f"`pvecm expected 1` on this one: HA may then start their guests here. {WITHOUT_QDEVICE}"
         )
     return status.name, None
