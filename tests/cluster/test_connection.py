@@ -337,7 +337,9 @@ async def test_follows_the_connected_node_if_it_answers_at_a_new_address(tmp_pat
         with lab.cluster.edit() as state:
             state.faults.peer_down = []
         monkeypatch.setattr(known_members, "PROBE_AGAIN_SECONDS", 0)
-        await lab.served_by()
+        with trio.fail_after(TIMEOUT):  # Its API does not listen again at once.
+            while lab.remembered()["pve1"][0] == first.address:
+                await lab.served_by()
         assert lab.remembered()["pve1"] == (f"{NET}.1", first.fingerprint)
 
 
