@@ -17,9 +17,9 @@ from attrs import define, field
 
 from deploy.lab.vm_guest import cpio
 from deploy.lab.vm_guest.iso import build_iso
+from deploy.lab.vm_guest.kernel_arguments import FAST_EMULATION
 from deploy.lab.vm_guest.packages import CannotFetch, default_cache
 from deploy.lab.vm_guest.qemu import accelerator
-from deploy.lab.vm_lab.vm_lab import NO_SELF_TESTS
 from provd.images.composite_file import CompositeFile
 from provd.images.files import ImageFiles
 from provd.images.installer_files import INITRD, ISO, KERNEL
@@ -123,7 +123,7 @@ async def boot(image: Path, scratch: Path, file: CompositeFile, *devices: str) -
             [
                 *("qemu-system-x86_64", *accelerator(), "-m", "512", "-no-reboot", "-nographic"),
                 *("-kernel", str(image / KERNEL), "-initrd", str(scratch / "live.img")),
-                *("-append", f"console=ttyS0 quiet panic=-1 {' '.join(NO_SELF_TESTS)}"),
+                *("-append", f"console=ttyS0 quiet panic=-1 {' '.join(FAST_EMULATION)}"),
                 *("-nic", f"user,model=virtio-net-pci,mac={MAC}"),
                 *devices,
             ],

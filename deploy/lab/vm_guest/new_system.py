@@ -8,6 +8,7 @@ from pathlib import Path
 
 from deploy.lab.machine.answer_rules import InstallOrder
 from deploy.lab.machine.root_directory import build_root, write_file
+from deploy.lab.vm_guest.kernel_arguments import FAST_EMULATION
 from deploy.lab.vm_guest.paths import FRESH
 
 # Directories of this computer that are hidden.
@@ -47,7 +48,7 @@ esac
 mkdir -p "$root/boot/grub"
 cat >"$root/boot/grub/grub.cfg.new" <<END
 echo "provd lab: starting the system on this disk"
-linux /system/boot/vmlinuz root=UUID=@UUID@ $words
+linux /system/boot/vmlinuz root=UUID=@UUID@ @FAST@ $words
 initrd /system/boot/initrd.img
 boot
 END
@@ -82,7 +83,8 @@ def write_system(
     write_file(root / "etc/shadow", f"root:{password_hash}:20000:0:99999:7:::\n", 0o600)
     for name in ("vmlinuz", "initrd.img"):
         shutil.copyfile(kernel / name, root / "boot" / name)
-    write_file(root / "usr/local/bin/update-grub", _UPDATE_GRUB.replace("@UUID@", disk_id), 0o755)
+    update_grub = _UPDATE_GRUB.replace("@UUID@", disk_id).replace("@FAST@", " ".join(FAST_EMULATION))
+    write_file(root / "usr/local/bin/update-grub", update_grub, 0o755)
     # The firmware is real, so the simulator must not replace this program.
     (root / "usr/local/bin/efibootmgr").symlink_to("/bin/efibootmgr")
     write_file(root / FRESH, "")

@@ -23,6 +23,7 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.database_writes import when
 from deploy.lab.homelab import CLUSTER_PASSWORD, ROOT_PASSWORD_HASH
 from deploy.lab.vm_guest.iso import build_iso
+from deploy.lab.vm_guest.kernel_arguments import FAST_EMULATION
 from deploy.lab.vm_guest.packages import default_cache
 from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.lan import INTERFACE, LEASES, MEMBER, ROUTER6, SERVER, SUBNET, Lan, open_lan
@@ -36,8 +37,6 @@ API_PORT = 8006
 NIC = "ens3"
 """The name of the machines' NIC in udev: the first free slot of QEMU's PCI bus."""
 
-NO_SELF_TESTS = ["cryptomgr.notests", "rodata=off"]
-"""The kernel's tests of itself take a quarter of its start time in software emulation."""
 
 SERVER_TYPE = {
     "display_name": "Virtual machine",
@@ -45,7 +44,7 @@ SERVER_TYPE = {
     "management_nic": NIC,
     "gpu": False,
     "hostname_prefix": "vm",
-    "installer_arguments": NO_SELF_TESTS,
+    "installer_arguments": FAST_EMULATION,
 }
 
 Json = dict[str, Any]
