@@ -32,7 +32,7 @@ PROGRAMS = (
     *("free", "perl", "pmxcfs", "vzdump", "zfs-snapshots"),
     *("getent", "ha-manager", "ifreload", "ip", "pct", "pvesh", "pvesm", "pvesr", "pveum", "qm", "qmrestore"),
 )
-CALL_PROGRAM = Path(__file__).with_name("call_program.py")
+CALL_PROGRAM = Path(__file__).with_name("call_program.pl")
 
 
 @define(kw_only=True)
@@ -55,10 +55,7 @@ class Machine:
 
     def __init__(self, root: Path) -> None:
         self.root = root
-
-    @property
-    def document(self) -> Path:
-        return self.root / ".machine.json"
+        self.document = root / ".machine.json"
 
     @property
     def pve(self) -> Path:
@@ -242,6 +239,6 @@ def _install_member(machine: Machine, cluster_dir: Path) -> None:
 
 
 def _wrapper(root: Path, program: str, server: str) -> str:
-    """A program of the machine. Isolated mode ignores the working directory and PYTHON*."""
-    words = (sys.executable, "-IS", str(CALL_PROGRAM), server, str(root), program)
-    return f'#!/bin/sh\nexec {join(words)} "$@"\n'
+    """A program of the machine. The `perl` in its PATH is such a program too."""
+    words = ("/usr/bin/perl", str(CALL_PROGRAM), sys.executable, server, str(root), program)
+    return f'#!/bin/sh\nLC_ALL=C exec {join(words)} "$@"\n'

@@ -1,6 +1,6 @@
-"""Runs the programs of simulated machines as forks of one process that has imported them.
+"""Runs the programs of simulated machines in forks of one process that has imported them.
 
-Importing them takes longer than most of them run. A program starts with `call_program.py`.
+Importing them takes longer than most of them run. A program starts with `call_program.pl`.
 """
 
 import atexit
@@ -12,12 +12,12 @@ import sys
 import uuid
 from contextlib import suppress
 from functools import cache
-from multiprocessing import get_context
 from multiprocessing.connection import wait
-from multiprocessing.context import ForkProcess
 from pathlib import Path
 
 from attrs import frozen
+
+from deploy.lab.cluster.program_worker import Worker
 
 PROJECT = Path(__file__).parents[3]
 
@@ -87,64 +87,51 @@ def listen(address: str) -> socket.socket:
 class Call:
     root: str
     caller: socket.socket
-    process: ForkProcess
+    worker: Worker
 
 
 def serve(listener: socket.socket, lab: socket.socket) -> None:
     """Run programs until `lab` is closed at its other end."""
-    # Some programs import the latter two when needed.
+    # Some programs import the first and the last when needed.
     from deploy.lab.cluster import certificates, programs, ssh_keys  # noqa: F401
 
     gc.freeze()  # Otherwise the garbage collector makes each fork copy the imported modules.
     callers: list[socket.socket] = []
     """Those whose request has not come yet."""
     calls: list[Call] = []
+    idle: list[Worker] = []
+
+    def sockets() -> list[socket.socket]:
+        running = [end for call in calls for end in (call.caller, call.worker.connection)]
+        return [listener, lab, *callers, *running]
+
     while True:
-        running = [end for call in calls for end in (call.caller, call.process.sentinel)]
-        ready = wait([listener, lab, *callers, *running])
+        ready = wait(sockets())
         stopped = os.fsdecode(lab.recv(1 << 16)) if lab in ready else None
         if stopped == "":
+            for worker in (*idle, *(call.worker for call in calls)):
+                worker.kill()
             return
         for call in list(calls):
-            if call.caller in ready or call.root == stopped:
-                call.process.kill()
-            elif call.process.sentinel not in ready:
+            has_ended = call.worker.connection in ready
+            if has_ended and (status := call.worker.connection.recv(1)):
+                idle.append(call.worker)
+            elif has_ended or call.caller in ready or call.root == stopped:
+                status = call.worker.kill()
+            else:
                 continue
-            call.process.join()
             with call.caller, suppress(OSError):
-                call.caller.send(bytes([(call.process.exitcode or 0) & 0xFF]))
+                call.caller.send(b"\0" + status)
             calls.remove(call)
         if stopped:
             lab.send(b"\0")
         for caller in [caller for caller in callers if caller in ready]:
+            if request := caller.recv(1 << 16):
+                worker = idle.pop() if idle else Worker.fork(programs.main, close=sockets())
+                worker.start(request, caller)
+                calls.append(Call(os.fsdecode(request.partition(b"\0")[0]), caller, worker))
+            else:
+                caller.close()
             callers.remove(caller)
-            if new := start(caller):
-                calls.append(new)
         if listener in ready:
             callers.append(listener.accept()[0])
-
-
-def start(caller: socket.socket) -> Call | None:
-    """None if the caller has ended."""
-    request, streams, _, _ = socket.recv_fds(caller, 1 << 16, 3)
-    if not request:
-        caller.close()
-        return None
-    root, *words = os.fsdecode(request).split("\0")
-    process = get_context("fork").Process(target=run, args=(root, words, streams), daemon=True)
-    process.start()
-    for stream in streams:
-        os.close(stream)
-    return Call(root, caller, process)
-
-
-def run(root: str, words: list[str], streams: list[int]) -> None:
-    """One program, with the standard streams of its caller."""
-    from deploy.lab.cluster.programs import main
-
-    for number, stream in enumerate(streams):
-        os.dup2(stream, number)
-        os.close(stream)
-    sys.stdout = open(1, "w", closefd=False)  # noqa: SIM115
-    sys.stderr = open(2, "w", buffering=1, closefd=False)  # noqa: SIM115
-    sys.exit(main(Path(root), *words))
