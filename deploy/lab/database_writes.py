@@ -9,9 +9,11 @@ import trio
 T = TypeVar("T")
 
 
-async def when(state_dir: Path, look: Callable[[], Awaitable[T]], right: Callable[[T], bool]) -> T:
+async def when(
+    state_dir: Path, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], *, pause: float = 0.03
+) -> T:
     """The first result of `look` that is `right`. It is called again when provd has written to its
-    database."""
+    database, which is checked every `pause` seconds."""
     log = state_dir / "provd.db-wal"
     while True:
         before = _last_write(log)
@@ -20,7 +22,7 @@ async def when(state_dir: Path, look: Callable[[], Awaitable[T]], right: Callabl
         # Two writes can have the same time.
         with trio.move_on_after(0.5):
             while _last_write(log) == before:  # noqa: ASYNC110 - another process writes
-                await trio.sleep(0.03)
+                await trio.sleep(pause)
 
 
 def _last_write(log: Path) -> int:

@@ -31,6 +31,9 @@ _context.set_forkserver_preload(
         "provd.cli.wait",
         "provd.cli.hosts",
         "provd.system.command_http",
+        # A process with `before` imports the module of its test.
+        "deploy.lab.homelab",
+        "pytest",
     ]
 )
 

@@ -233,12 +233,13 @@ class World:
         return await self.when(partial(self.host, host), lambda now: now["state"] in states)
 
     async def until_over(self, operation: Json) -> Json:
-        return await self.when(partial(self.operation, operation), lambda now: not now["active"])
+        """The end cannot be missed, so few requests are enough."""
+        return await self.when(partial(self.operation, operation), lambda now: not now["active"], pause=0.4)
 
-    async def when(self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool]) -> T:
+    async def when(self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], **more: float) -> T:
         """The first result of `look` that is `right`. It is called again when the daemon has written."""
         with trio.fail_after(TIMEOUT):
-            return await when(self.lab.directory / "state", look, right)
+            return await when(self.lab.directory / "state", look, right, **more)
 
     async def time_out_join(self, operation: Json) -> Json:
         """The operation after its join waited for quorum until the deadline."""

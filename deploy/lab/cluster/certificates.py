@@ -7,6 +7,8 @@ takes longer than most calls of `pvecm`.
 import datetime
 import ipaddress
 import uuid
+from collections.abc import Mapping
+from functools import lru_cache
 from pathlib import Path
 
 from cryptography import x509
@@ -62,7 +64,12 @@ def issue_foreign_leaf(pve: Path, node: str, ip: str) -> None:
 
 def describe(path: Path) -> dict[str, object]:
     """A certificate file as GET /nodes/{node}/certificates/info lists it."""
-    certificate = x509.load_pem_x509_certificate(path.read_bytes())
+    return {"filename": path.name, **_describe(path.read_bytes())}
+
+
+@lru_cache
+def _describe(pem: bytes) -> Mapping[str, object]:
+    certificate = x509.load_pem_x509_certificate(pem)
     key = certificate.public_key()
     assert isinstance(key, ec.EllipticCurvePublicKey)  # this module makes no others
     try:
@@ -70,14 +77,13 @@ def describe(path: Path) -> dict[str, object]:
     except x509.ExtensionNotFound:
         names = x509.SubjectAlternativeName([])
     return {
-        "filename": path.name,
         "fingerprint": fingerprint_of(certificate.public_bytes(serialization.Encoding.DER)),
         "subject": _slashed(certificate.subject),
         "issuer": _slashed(certificate.issuer),
         "notbefore": int(certificate.not_valid_before_utc.timestamp()),
         "notafter": int(certificate.not_valid_after_utc.timestamp()),
         "san": [str(name.value) for name in names],
-        "pem": path.read_text(),
+        "pem": pem.decode(),
         "public-key-type": "id-ecPublicKey",
         "public-key-bits": key.key_size,
     }

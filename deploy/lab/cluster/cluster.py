@@ -17,7 +17,7 @@ from pathlib import Path
 
 from deploy.lab.cluster import contents, guest_files, ha, history, served_certificate, volume_files
 from deploy.lab.cluster.history import Moment
-from deploy.lab.cluster.locked_file import exclusive, read_document, replace_file, write_document
+from deploy.lab.cluster.locked_file import exclusive, read_document, read_file, replace_file, write_document
 from deploy.lab.cluster.machine import Machine, install_pve_tools
 from deploy.lab.cluster.membership import corosync_conf
 from deploy.lab.cluster.network import management_address
@@ -87,7 +87,7 @@ class Cluster:
 
     def glance(self) -> ClusterState:
         """A quick look at nodes, faults and timings. Guests may be outdated. Do not change the result."""
-        return _load_shared(self.document.read_bytes())
+        return _load_shared(read_file(self.document))
 
     def _written(self) -> ClusterState:
         state = ClusterState.load(read_document(self.document))

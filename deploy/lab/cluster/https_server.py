@@ -81,6 +81,7 @@ class Server:
         self._node = node
         self._root = root
         self._nursery = nursery
+        self._documents = [cluster.document, *([Machine(root).document] if root else [])]
         self._contexts: dict[bytes | None, ssl.SSLContext] = {}
         self._former: ssl.SSLContext | None = None
         """For the old certificate, which some workers of pveproxy serve after a join."""
@@ -186,8 +187,7 @@ class Server:
 
     def _written(self) -> list[tuple[int, int]]:
         """Identifies the versions of the files that `is_down` reads. Each write creates a new file."""
-        documents = [self._cluster.document, *([Machine(self._root).document] if self._root else [])]
-        return [(found.st_ino, found.st_mtime_ns) for found in (document.stat() for document in documents)]
+        return [(found.st_ino, found.st_mtime_ns) for found in map(Path.stat, self._documents)]
 
     # --- connections --------------------------------------------------------------------------------
 

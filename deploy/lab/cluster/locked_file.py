@@ -20,9 +20,15 @@ def replace_file(path: Path, content: bytes, mode: int = 0o644) -> None:
     draft.replace(path)
 
 
+def read_file(path: Path) -> bytes:
+    """Like `path.read_bytes()`, with fewer system calls."""
+    with open(path, "rb", buffering=0) as file:
+        return file.readall()
+
+
 def read_document(path: Path) -> dict[str, Any]:
     """The current content. Needs no lock, because the file is replaced atomically."""
-    document: dict[str, Any] = json.loads(path.read_bytes())
+    document: dict[str, Any] = json.loads(read_file(path))
     return document
 
 
