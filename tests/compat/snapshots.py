@@ -53,9 +53,8 @@ def load(file, age=timedelta(seconds=5)):
     """The snapshot with all times moved, as if it was taken `age` ago."""
     text = file.read_text()
     shift = datetime.now(UTC).replace(microsecond=0) - age - datetime.fromtimestamp(int(text.split()[1]), UTC)
-    return yaml.safe_load(
-        TIME.sub(lambda found: (datetime.fromisoformat(found[0]) + shift).isoformat(), text)
-    )
+    moved = TIME.sub(lambda found: (datetime.fromisoformat(found[0]) + shift).isoformat(), text)
+    return yaml.load(moved, yaml.CSafeLoader)
 
 
 def write_database(path, release, rows):

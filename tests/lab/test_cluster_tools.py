@@ -1,5 +1,6 @@
 """Other programs of a simulated machine: usage errors, tables, and subcommands."""
 
+import os
 import re
 from collections.abc import AsyncIterator
 from contextlib import suppress
@@ -113,6 +114,39 @@ async def test_programs_end(lab: Lab, power_failure: bool) -> None:
             else:
                 process.kill()
             assert await process.stdout.receive_some() == b""
+
+
+@pytest.mark.parametrize("power_failure", [False, True])
+async def test_an_ended_program_does_not_go_on_in_its_worker(lab, tmp_path, power_failure):
+    """The program waits for its machine's state in a FIFO, so the test sees when nobody reads any more."""
+    root = tmp_path / "stuck"
+    install_pve_tools(root, cluster_dir=lab.cluster.directory, hostname="stuck", ip=NEWCOMER)
+    fifo = Machine(root).document
+    fifo.unlink()
+    os.mkfifo(fifo)
+    async with trio.open_nursery() as nursery:
+        program = [root / "usr/local/bin/corosync-cfgtool"]
+        process = await nursery.start(partial(trio.run_process, program, check=False))
+        with trio.fail_after(TIMEOUT):
+            with await trio.to_thread.run_sync(fifo.open, "wb", abandon_on_cancel=True) as writer:
+                if power_failure:
+                    stop_daemons(root)
+                else:
+                    process.kill()
+                await trio.lowlevel.wait_readable(writer)
+                with pytest.raises(BrokenPipeError):
+                    os.write(writer.fileno(), b"{")
+    assert process.returncode != 0
+    assert (await lab.run(lab.member, "pvecm", "apiver")).out == "1\n"
+
+
+async def test_a_crash_is_printed_whole_and_does_not_affect_the_next_program(lab):
+    words = ["", "ä" * 20_000, ""]
+    ended = await lab.run(lab.member, "ceph-volume", *words)
+    assert (ended.status, ended.out) == (1, "")
+    assert ended.err.endswith(f"not simulated: {words}\n")
+    ended = await lab.run(lab.member, "pvecm", "apiver")
+    assert (ended.out, ended.err, ended.status) == ("1\n", "", 0)
 
 
 async def test_program_of_an_old_lab(lab: Lab) -> None:
