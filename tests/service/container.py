@@ -288,11 +288,13 @@ def writable(system: Path) -> Iterator[Path]:
 
 
 @contextmanager
-def container(release: str) -> Iterator[Container]:
+def container(release: str, compiled: Path) -> Iterator[Container]:
     """A new machine that is off. It has this checkout and the wheels of the libraries."""
     with writable(debian(release)) as root:
         wheels = {libraries(release): LIBRARIES_INSIDE, build_backend(): BACKEND_INSIDE}
-        machine = Container(root, {CHECKOUT: CHECKOUT_INSIDE, **wheels})
+        customize = root / f"etc/python{PYTHON[release]}/sitecustomize.py"
+        shutil.copyfile(Path(__file__).with_name("compile_once.py"), customize)
+        machine = Container(root, {CHECKOUT: CHECKOUT_INSIDE, **wheels}, [f"--bind={compiled}:/srv/compiled"])
         try:
             yield machine
         finally:

@@ -16,15 +16,15 @@ SOURCES = ("pyproject.toml", "README.md", ".gitignore", "provd", "static", "syst
 
 
 @needs_chromium
-def test_from_a_git_url_to_the_first_new_node_in_a_browser(tmp_path: Path) -> None:
-    with set_up("trixie", "git", "/root/provd") as (machine, printed):
+def test_from_a_git_url_to_the_first_new_node_in_a_browser(tmp_path: Path, compiled: Path) -> None:
+    with set_up("trixie", "git", "/root/provd", compiled) as (machine, printed):
         machine.run("rm", "-r", "/root/provd")  # The service has a copy.
         add_first_node(machine, printed, tmp_path / "lab")
 
 
-def test_from_a_wheel_to_a_rebuilt_member_with_commands(tmp_path: Path) -> None:
+def test_from_a_wheel_to_a_rebuilt_member_with_commands(tmp_path: Path, compiled: Path) -> None:
     with (
-        set_up("bookworm", "wheel", "/opt/provd") as (machine, _),
+        set_up("bookworm", "wheel", "/opt/provd", compiled) as (machine, _),
         neighbours(machine.leader, tmp_path / "lab") as others,
     ):
         (machine.root / "srv/password").write_text(CLUSTER_PASSWORD)
@@ -45,9 +45,9 @@ def test_from_a_wheel_to_a_rebuilt_member_with_commands(tmp_path: Path) -> None:
 
 
 @contextmanager
-def set_up(release: str, source: str, venv: str) -> Iterator[tuple[Container, str]]:
+def set_up(release: str, source: str, venv: str, compiled: Path) -> Iterator[tuple[Container, str]]:
     """A new machine after `provd setup`, and what that printed. In the end, no trace of it is left."""
-    with container(release) as machine:
+    with container(release, compiled) as machine:
         machine.power_on()
         before = machine.traces()
         machine.connect()

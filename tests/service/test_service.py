@@ -33,9 +33,9 @@ MAC = "52:54:00:00:00:01"
 
 
 @pytest.mark.parametrize("release", ["bookworm", "trixie"])
-def test_checkout(release: str, tmp_path: Path) -> None:
+def test_checkout(release: str, tmp_path: Path, compiled: Path) -> None:
     """provd comes back after mistakes, updates and a power failure. Then it is removed without a trace."""
-    with container(release) as machine:
+    with container(release, compiled) as machine:
         machine.power_on()
         before = machine.traces()
         machine.connect()
@@ -71,10 +71,10 @@ def test_checkout(release: str, tmp_path: Path) -> None:
         assert machine.traces() == before
 
 
-def test_package(tmp_path: Path) -> None:
+def test_package(tmp_path: Path, compiled: Path) -> None:
     """The same with the package, which a Proxmox VE node without internet access installs in a container."""
     package = build_package(tmp_path)
-    with container("trixie") as machine:
+    with container("trixie", compiled) as machine:
         machine.power_on()
         # Only the installation from a checkout needs these.
         machine.run("dpkg", "--purge", "python3-venv", f"python{PYTHON['trixie']}-venv")
