@@ -1,12 +1,21 @@
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 
 import pytest
+from quart import Quart
 
 from provd.config.provisioning import load_config
 from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
 from web.page_lab import config_in
+from web.shared_routes import SharedRoutes
+
+
+@pytest.fixture(scope="module", autouse=True)
+def shared_routes() -> Iterator[None]:
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setattr(Quart, "url_map_class", SharedRoutes)
+        yield
 
 
 @pytest.fixture
