@@ -310,6 +310,7 @@ def short_delays(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("provd.store.database.BUSY_MILLISECONDS", 10)
     monkeypatch.setattr("provd.store.retry.PAUSE_SECONDS", 0.01)
     monkeypatch.setattr("provd.operations.runner.ANSWER_SECONDS", 0.1)
+    monkeypatch.setattr("provd.operations.runner.MOST_WAITS", int(TIMEOUT / 0.1))  # until a write has failed
     monkeypatch.setattr("provd.operations.runner.STOP_SECONDS", 0.1)
 
 

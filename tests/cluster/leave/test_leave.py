@@ -3,6 +3,7 @@
 from collections.abc import AsyncIterator
 from datetime import UTC, datetime
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 import trio
@@ -11,6 +12,7 @@ from attrs import define
 from cluster.admin_lab import KILL_OWN_SSHD, PASSWORD, Lab, open_admin
 from deploy.lab.cluster import HaResource
 from provd.cluster.leave import commands as leave_commands
+from provd.cluster.leave import remove_node
 from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
@@ -21,6 +23,7 @@ from provd.domain.operations import Departure, Kind, Operation, OperationOptions
 from provd.store import hosts, operations
 from provd.store.cluster import departures
 from provd.store.host_changes import Change
+from provd.system.polling import Pauses
 from tiers import needs
 from timeouts import TIMEOUT
 
@@ -69,6 +72,24 @@ class World:
             if sum(line.event == event for line in self.lab.activity()) >= times:
                 return
             await changed.wait()
+
+
+def time_out_after(world: World, monkeypatch: pytest.MonkeyPatch, message: str) -> None:
+    """The time for a removal ends two seconds after it has reported `message`, however long that takes."""
+    limits = []
+
+    def move_on_after(seconds):
+        limits.append(trio.move_on_after(seconds))
+        return limits[-1]
+
+    class LastPauses(Pauses):
+        async def wait(self):
+            if any(message in line for line in world.lab.told()):
+                limits[-1].deadline = min(limits[-1].deadline, trio.current_time() + 2)
+            await super().wait()
+
+    monkeypatch.setattr(remove_node, "trio", SimpleNamespace(move_on_after=move_on_after))
+    monkeypatch.setattr(remove_node, "Pauses", LastPauses)
 
 
 @pytest.fixture(params=[3], ids=["three"])
@@ -145,7 +166,7 @@ async def test_does_not_remove_a_member_needed_for_quorum(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """If another member went offline in the meantime. The activity log names it."""
-    monkeypatch.setattr("provd.cluster.leave.remove_node.OFFLINE_SECONDS", 2)
+    time_out_after(world, monkeypatch, "bring pve3 back")
     member = await world.leaver("pve2")
     await world.lab.off("pve3")
     with pytest.raises(ClusterFailed, match="bring pve3 back"):
@@ -240,7 +261,7 @@ async def test_keeps_the_expected_votes_while_another_member_is_offline(
     world: World, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """It might still run, and the cluster would split. The activity log names it."""
-    monkeypatch.setattr("provd.cluster.leave.remove_node.OFFLINE_SECONDS", 2)
+    time_out_after(world, monkeypatch, "bring pve3 back")
     member = await world.leaver("pve2")
     await world.lab.off("pve2")
     await world.lab.off("pve3")

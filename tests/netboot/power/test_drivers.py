@@ -127,7 +127,7 @@ async def test_a_fence_agent(
     await machine.act(PowerAction.RESET)
     assert ipmi.orders == ["power 1", "power 0", "power 1"]
     ipmi.chassis.refused = {"power 1"}
-    impatient = [*options, "power_timeout=1"]
+    impatient = [*options, "power_timeout=5"]  # It also limits each call of ipmitool.
     machine = control({"driver": "fence", "agent": program.name, "options": impatient, **same})
     with pytest.raises(PowerFailed, match="on failed"):
         await machine.act(PowerAction.RESET)

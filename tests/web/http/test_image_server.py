@@ -345,13 +345,24 @@ async def test_a_rejection_arrives_despite_an_unread_body(site: Site) -> None:
             assert await stream.receive_some(1) == b""
 
 
-async def test_slow_and_idle_connections_time_out(site: Site, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_slow_and_idle_connections_time_out(
+    site: Site, monkeypatch: pytest.MonkeyPatch, mock_clock: MockClock
+) -> None:
     """Incomplete requests get a 408."""
     monkeypatch.setattr(image_server, "IDLE_SECONDS", 0.2)
+
+    async def ask_in_time(request: bytes) -> bytes:
+        """The clock stands still until the server has read the request."""
+        mock_clock.rate = 0
+        async with await say(address, request) as stream:
+            await trio.testing.wait_all_tasks_blocked()
+            mock_clock.rate = 1
+            return await receive(stream)
+
     async with served(site) as address:
-        assert (await ask(address, b"GET / HT")).startswith(b"HTTP/1.1 408 ")
-        assert await ask(address, b"") == b""
-        answer = await ask(address, get("bytes.only"))
+        assert (await ask_in_time(b"GET / HT")).startswith(b"HTTP/1.1 408 ")
+        assert await ask_in_time(b"") == b""
+        answer = await ask_in_time(get("bytes.only"))
         assert answer.endswith(b"hello")
 
 

@@ -395,13 +395,15 @@ async def test_active_requests_and_signed_in_users_keep_their_connections(
 # --- timers ---
 
 
-async def test_idle_connection_is_closed(monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_idle_connection_is_closed(monkeypatch: pytest.MonkeyPatch, mock_clock: MockClock) -> None:
     """Also after a response. Plain quart-trio on Hypercorn 0.18 never closes it."""
     monkeypatch.setattr(server, "IDLE_SECONDS", 0.2)
     async with served(Site().app) as address:
         async with await say(address, GET + b"\r\n") as stream:
             heard = await receive(stream, lambda heard: heard.endswith(b"hello"))
             await stream.send_all(GET + b"\r\n")
+            heard += await receive(stream, lambda heard: heard.endswith(b"hello"))
+            mock_clock.rate = 1
             with trio.fail_after(TIMEOUT):
                 heard += await receive(stream)
         assert heard.count(b"hello") == 2
