@@ -86,7 +86,7 @@ async def test_a_discovered_machine_with_power_cuts(tmp_path: Path) -> None:
     The installer starts again after a power cut while it loads, but never during the installation. A restart
     of provd only delays the download.
     """
-    async with running(tmp_path) as rack:
+    async with running(tmp_path, expected_failure="Timed out after 1 s") as rack:
         machine = rack.add_machine(Firmware.BIOS)
         await machine.power_on()
         while machine.mac not in await discovered(rack):

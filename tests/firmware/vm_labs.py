@@ -11,6 +11,7 @@ import trio
 
 from deploy.lab.homelab import free_port
 from deploy.lab.vm_guest.packages import CannotFetch, default_cache, newer_ipxe
+from deploy.lab.vm_lab.failures import raise_first_failure
 from deploy.lab.vm_lab.machine import AAVMF
 from deploy.lab.vm_lab.vm_lab import Json, VmLab, open_vm_lab
 
@@ -36,9 +37,16 @@ needs_rack = pytest.mark.skipif(bool(missing()), reason=f"missing: {', '.join(mi
 
 @asynccontextmanager
 async def running(
-    directory: Path, configure: Callable[[Json], None] = lambda _: None, *, clustered: bool = True
+    directory: Path,
+    configure: Callable[[Json], None] = lambda _: None,
+    *,
+    clustered: bool = True,
+    expected_failure: str | None = None,
 ) -> AsyncIterator[VmLab]:
-    """A lab with provd and an image. If a test fails, pytest shows all logs."""
+    """A lab with provd and an image. If a test fails, pytest shows all logs.
+
+    The test fails as soon as a machine or an operation does, unless the message has `expected_failure`.
+    """
     with trio.fail_after(TIMEOUT):
         async with open_vm_lab(
             directory, port=free_port(), token=TOKEN, configure=configure, clustered=clustered
@@ -46,11 +54,14 @@ async def running(
             try:
                 await vm_lab.import_stand_in()
                 await vm_lab.start_provd()
-                yield vm_lab
+                async with trio.open_nursery() as nursery:
+                    nursery.start_soon(raise_first_failure, vm_lab, expected_failure)
+                    yield vm_lab
+                    nursery.cancel_scope.cancel(reason="the test is over")
             finally:
                 print(vm_lab.log.read_text()[-20_000:] if vm_lab.log.exists() else "provd was not started")
                 for machine in vm_lab.machines:
-                    print(f"--- {machine.name}\n{machine.console[-4000:]}")
+                    print(f"--- {machine.name}\n{machine.console[-12_000:]}")
 
 
 def with_newer_ipxe(document: Json) -> None:

@@ -1,6 +1,7 @@
 """A virtual machine: QEMU with real firmware, a disk, and one NIC on the LAN."""
 
 import shutil
+import signal
 from collections.abc import Sequence
 from enum import StrEnum
 from pathlib import Path
@@ -88,13 +89,23 @@ class VirtualMachine:
     def on(self) -> bool:
         return self.process is not None and self.process.poll() is None
 
+    @property
+    def has_crashed(self) -> bool:
+        """Whether QEMU has ended although nobody has switched the machine off."""
+        return self.process is not None and self.process.poll() not in (None, 0, -signal.SIGKILL)
+
+    @property
+    def log(self) -> Path:
+        """The output of QEMU itself."""
+        return self.directory / "qemu.log"
+
     async def power_on(self) -> None:
         assert not self.on, f"{self.name} is on"
         self.directory.mkdir(parents=True, exist_ok=True)
         await trio.to_thread.run_sync(self._make_parts)
         shown = share_files(self.directory / "shown")
         command = self.lan.inside(self.lan.lan, shown.beneath(self._command(shown.directory)))
-        self.process = await processes.start(command, self.directory / "qemu.log")
+        self.process = await processes.start(command, self.log)
 
     async def power_off(self) -> None:
         """Cut the power without a warning."""
