@@ -43,7 +43,7 @@ async def test_two_machines_become_a_cluster(tmp_path: Path) -> None:
     which Secure Boot refuses. Without this option, the machine gets shim and GRUB.
     """
     async with running(tmp_path, clustered=False) as rack, AsyncExitStack() as stack:
-        # Their chipsets differ, and so do the names of their NICs.
+        # provd has to find their NICs without a name.
         write_server_types(rack.directory, management_nic=None)
         uefi, bios = rack.add_machine(Firmware.SECURE_BOOT), rack.add_machine(Firmware.BIOS)
         inside = partial(rack.lan.inside, rack.lan.server)

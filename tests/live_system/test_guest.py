@@ -17,7 +17,7 @@ from attrs import define, field
 
 from deploy.lab.vm_guest import cpio
 from deploy.lab.vm_guest.iso import build_iso
-from deploy.lab.vm_guest.kernel_arguments import FAST_EMULATION
+from deploy.lab.vm_guest.kernel_arguments import KERNEL_ARGUMENTS
 from deploy.lab.vm_guest.packages import CannotFetch, default_cache
 from deploy.lab.vm_guest.qemu import accelerator
 from provd.images.composite_file import CompositeFile
@@ -123,7 +123,7 @@ async def boot(image: Path, scratch: Path, file: CompositeFile, *devices: str) -
             [
                 *("qemu-system-x86_64", *accelerator(), "-m", "512", "-no-reboot", "-nographic"),
                 *("-kernel", str(image / KERNEL), "-initrd", str(scratch / "live.img")),
-                *("-append", f"console=ttyS0 quiet panic=-1 {' '.join(FAST_EMULATION)}"),
+                *("-append", f"quiet panic=-1 {' '.join(KERNEL_ARGUMENTS)}"),
                 *("-nic", f"user,model=virtio-net-pci,mac={MAC}"),
                 *devices,
             ],

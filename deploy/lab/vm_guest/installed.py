@@ -25,8 +25,9 @@ def say(line: str) -> None:
     print("system:", line, flush=True)
 
 
-def main(cluster_dir: Path | None) -> int:
+def main(cluster: str) -> int:
     """Run until a program requests `reboot` or `poweroff`. Returns the exit status."""
+    cluster_dir = Path(cluster) if cluster else None
     hostname = (ROOT / "etc/hostname").read_text().strip()
     socket.sethostname(hostname)
     subprocess.run([BUSYBOX, "mkfifo", POWER], check=True)
@@ -96,7 +97,3 @@ def first_boot(ordering: str) -> None:
         say("the first-boot script is done")
     else:
         say(f"the first-boot script ended with {script.returncode}, it runs again at the next boot")
-
-
-if __name__ == "__main__":
-    sys.exit(main(Path(sys.argv[1]) if sys.argv[1] else None))

@@ -5,7 +5,6 @@ machine does next (`paths`). Every step prints a line on the console.
 """
 
 import subprocess
-import sys
 import tomllib
 from pathlib import Path
 
@@ -170,7 +169,3 @@ def main() -> int:
     except InstallerRefused as refusal:
         say(f"Installation aborted - {refusal}")
         return 1
-
-
-if __name__ == "__main__":
-    sys.exit(main())

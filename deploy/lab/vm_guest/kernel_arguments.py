@@ -1,7 +1,14 @@
-"""Kernel arguments that save time in software emulation. Only the lab's own machines get them.
+"""Kernel arguments of the lab's own machines."""
 
-The kernel's tests of itself take a quarter of its start time. The last three arguments halve the time that a
-program needs to start.
-"""
+_UNUSED_PARTS = (
+    *("trace_eval_init", "tracer_init_tracefs", "ftrace_check_for_weak_functions"),
+    "slab_sysfs_init",
+)
 
-FAST_EMULATION = ["cryptomgr.notests", "rodata=off", "mitigations=off", "init_on_alloc=0", "norandmaps"]
+KERNEL_ARGUMENTS = [
+    *("console=ttyS0,115200", "oops=panic"),
+    # This check panics if a busy computer delays the first timer interrupts.
+    "no_timer_check",
+    # In software emulation, self-tests and debugging interfaces take a third of the kernel's start time.
+    *("cryptomgr.notests", "rodata=off", f"initcall_blacklist={','.join(_UNUSED_PARTS)}"),
+]

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from deploy.lab.machine.answer_rules import InstallOrder
 from deploy.lab.machine.root_directory import build_root, write_file
-from deploy.lab.vm_guest.kernel_arguments import FAST_EMULATION
+from deploy.lab.vm_guest.kernel_arguments import KERNEL_ARGUMENTS
 from deploy.lab.vm_guest.paths import FRESH
 
 # Directories of this computer that are hidden.
@@ -28,6 +28,8 @@ HostKey /etc/ssh/ssh_host_ed25519_key
 PermitRootLogin yes
 # The cluster's authorized_keys may be in a directory that everybody can write to, such as /tmp.
 StrictModes no
+# The default of `ssh` needs ten times the CPU time.
+KexAlgorithms ecdh-sha2-nistp256
 UsePAM no
 KbdInteractiveAuthentication no
 PrintMotd no
@@ -48,7 +50,7 @@ esac
 mkdir -p "$root/boot/grub"
 cat >"$root/boot/grub/grub.cfg.new" <<END
 echo "provd lab: starting the system on this disk"
-linux /system/boot/vmlinuz root=UUID=@UUID@ @FAST@ $words
+linux /system/boot/vmlinuz root=UUID=@UUID@ @LAB@ $words
 initrd /system/boot/initrd.img
 boot
 END
@@ -83,7 +85,7 @@ def write_system(
     write_file(root / "etc/shadow", f"root:{password_hash}:20000:0:99999:7:::\n", 0o600)
     for name in ("vmlinuz", "initrd.img"):
         shutil.copyfile(kernel / name, root / "boot" / name)
-    update_grub = _UPDATE_GRUB.replace("@UUID@", disk_id).replace("@FAST@", " ".join(FAST_EMULATION))
+    update_grub = _UPDATE_GRUB.replace("@UUID@", disk_id).replace("@LAB@", " ".join(KERNEL_ARGUMENTS))
     write_file(root / "usr/local/bin/update-grub", update_grub, 0o755)
     # The firmware is real, so the simulator must not replace this program.
     (root / "usr/local/bin/efibootmgr").symlink_to("/bin/efibootmgr")

@@ -30,6 +30,10 @@ def qemu_arguments(*, uuid: str, serial: str, root: Path, cluster: Path | None =
     settings = {"python": str(PYTHON), "project": str(PROJECT)}
     arguments = [
         *(*accelerator(), "-smp", "1", "-m", "768"),
+        # With the default chipset, Linux needs half a second to find the interrupt of each PCI device.
+        *("-machine", "q35,sata=off,smbus=off"),
+        # Without a screen, SeaBIOS and its boot loaders also print on the serial port.
+        *("-machine", "graphics=off", "-vga", "none"),
         *("-device", "virtio-rng-pci,addr=1c"),
         *("-smbios", f"type=1,manufacturer=provd,product=Lab machine,serial={_quoted(serial)},uuid={uuid}"),
         *_share("hostroot", "1d", str(root), ",readonly=on"),

@@ -165,8 +165,8 @@ class VirtualMachine:
             *("-fw_cfg", "name=opt/org.tianocore/IPv6PXESupport,string=n"),
         ]
         if self.firmware is Firmware.SECURE_BOOT:
-            # It keeps its keys where only System Management Mode can write, and that needs this chipset.
-            arguments += ["-machine", "q35,smm=on", "-global", "driver=cfi.pflash01,property=secure,value=on"]
+            # It keeps its keys where only System Management Mode can write.
+            arguments += ["-machine", "smm=on", "-global", "driver=cfi.pflash01,property=secure,value=on"]
         if self.firmware is Firmware.UEFI_HTTP:
             arguments += ["-fw_cfg", "name=opt/org.tianocore/IPv4PXESupport,string=n"]
         return arguments

@@ -23,7 +23,7 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.database_writes import when
 from deploy.lab.homelab import CLUSTER_PASSWORD, ROOT_PASSWORD_HASH
 from deploy.lab.vm_guest.iso import build_iso
-from deploy.lab.vm_guest.kernel_arguments import FAST_EMULATION
+from deploy.lab.vm_guest.kernel_arguments import KERNEL_ARGUMENTS
 from deploy.lab.vm_guest.packages import default_cache
 from deploy.lab.vm_lab import processes
 from deploy.lab.vm_lab.lan import INTERFACE, LEASES, MEMBER, ROUTER6, SERVER, SUBNET, Lan, open_lan
@@ -34,9 +34,8 @@ HTTP_PORT = 8080
 IMAGE_PORT = 8081
 API_PORT = 8006
 
-NIC = "ens3"
+NIC = "enp0s1"
 """The name of the machines' NIC in udev: the first free slot of QEMU's PCI bus."""
-
 
 SERVER_TYPE = {
     "display_name": "Virtual machine",
@@ -44,7 +43,7 @@ SERVER_TYPE = {
     "management_nic": NIC,
     "gpu": False,
     "hostname_prefix": "vm",
-    "installer_arguments": FAST_EMULATION,
+    "installer_arguments": KERNEL_ARGUMENTS,
 }
 
 Json = dict[str, Any]

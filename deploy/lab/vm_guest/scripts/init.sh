@@ -15,6 +15,8 @@ mkdir -p /run/lock /run/sshd /run/provd/lease
 cp /bin/busybox /run/provd/busybox
 # Always use the serial port, regardless of `console=`.
 exec </dev/null >/dev/ttyS0 2>&1
+# QEMU translates a library again for each new address, which doubles the time that a program needs to start.
+echo 0 >/proc/sys/kernel/randomize_va_space
 
 say() {
     echo "$stage: $*"

@@ -19,7 +19,7 @@ if [ -n "$cluster" ]; then
         stuck "no 9p share cluster: start the machine with the lab's QEMU arguments"
 fi
 
-python deploy.lab.vm_guest.installed "$cluster"
+python deploy.lab.vm_guest installed "$cluster"
 case $? in
     0) leave reboot ;;
     3) leave poweroff ;;

@@ -30,7 +30,7 @@ for link in /sys/class/net/*; do
     ip link set "${link##*/}" up
     udhcpc -f -q -n -t 5 -T 2 -i "${link##*/}" -s /lease -O 250 >/dev/null 2>&1 &
 done
-python deploy.lab.vm_guest.installer
+python deploy.lab.vm_guest installer
 case $? in
     0) leave reboot ;;
     3) leave poweroff ;;
