@@ -7,7 +7,8 @@ from pathlib import Path
 from deploy.lab.vm_guest.shared_files import PROJECT, PYTHON
 
 KVM = ("-accel", "kvm", "-cpu", "host")
-SOFTWARE_EMULATION = ("-accel", "tcg", "-cpu", "qemu64")
+SOFTWARE_EMULATION = ("-accel", "tcg", "-cpu", "qemu64", "-smp", "1,maxcpus=2")
+"""Without room for a second CPU, QEMU 7.2 omits the memory barriers that virtio needs."""
 
 
 def accelerator(cpu_info: Path = Path("/proc/cpuinfo"), kvm: Path = Path("/dev/kvm")) -> Sequence[str]:
@@ -29,7 +30,7 @@ def qemu_arguments(*, uuid: str, serial: str, root: Path, cluster: Path | None =
     """
     settings = {"python": str(PYTHON), "project": str(PROJECT)}
     arguments = [
-        *(*accelerator(), "-smp", "1", "-m", "768"),
+        *(*accelerator(), "-m", "768"),
         # With the default chipset, Linux needs half a second to find the interrupt of each PCI device.
         *("-machine", "q35,sata=off,smbus=off"),
         # Without a screen, SeaBIOS and its boot loaders also print on the serial port.
