@@ -4,11 +4,10 @@ Each test stops the operation at a certain step before it kills the daemon: the 
 does not move a service, or an sshd is stopped (SIGSTOP).
 """
 
-import os
 import signal
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import psutil
@@ -25,18 +24,26 @@ WHOLE = {"pve1": True, "pve2": True, "pve3": True}
 
 
 @contextmanager
-def stopped(*pids: int) -> Iterator[None]:
-    """Suspend these processes and their descendants."""
-    tree = [process for pid in pids for process in [*psutil.Process(pid).children(recursive=True)]]
-    processes = [*(psutil.Process(pid) for pid in pids), *tree]
-    for process in processes:
-        process.suspend()
+def stopped(*pids: int) -> Iterator[list[psutil.Process]]:
+    """Suspend these processes and their descendants. Each can end at any moment."""
+    processes = []
+    for pid in pids:
+        with suppress(psutil.NoSuchProcess):
+            parent = psutil.Process(pid)
+            parent.suspend()
+            processes += [parent, *parent.children(recursive=True)]
+    assert processes, "all have ended"
+    send(processes, signal.SIGSTOP)
     try:
-        yield
+        yield processes
     finally:
-        for process in processes:
-            if process.is_running():
-                process.resume()
+        send(processes, signal.SIGCONT)
+
+
+def send(processes: list[psutil.Process], number: signal.Signals) -> None:
+    for process in processes:
+        with suppress(psutil.NoSuchProcess):
+            process.send_signal(number)
 
 
 def sshd_of(world: World, *names: str) -> list[int]:
@@ -105,12 +112,11 @@ async def test_killed_after_the_cleanup(tmp_path: Path) -> None:
         assert machine.sshd_pid
         sessions = [process.pid for process in psutil.Process(machine.sshd_pid).children()]
         assert sessions, "provd is not logged in"
-        with stopped(*sessions):
+        with stopped(*sessions) as processes:
             world.set_faults(lock_busy=False)
             await world.reported(operation, Event.CLUSTER_FILES_REMOVED)
             await world.kill()
-            for pid in sessions:  # they may have received the command already
-                os.kill(pid, signal.SIGKILL)
+            send(processes, signal.SIGKILL)  # They may have received the command already.
         await world.start()
         await assert_rebuilt_once(world, machine, operation, version)
 
