@@ -2,6 +2,7 @@
 
 import os
 import signal
+from contextlib import suppress
 from pathlib import Path
 
 from deploy.lab.machine.machine import Machine
@@ -68,7 +69,8 @@ async def test_a_join_continues_without_its_connection(world: World) -> None:
     children = Path(f"/proc/{machine.sshd_pid}/task/{machine.sshd_pid}/children").read_text().split()
     assert children, "nobody was logged in"
     for session in children:
-        os.kill(int(session), signal.SIGKILL)
+        with suppress(ProcessLookupError):
+            os.kill(int(session), signal.SIGKILL)
     await world.reported(operation, Event.JOIN_CONNECTION_LOST)
     world.set_faults(udp_blocked=False)
     assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
