@@ -2,6 +2,8 @@
 
 import os
 import re
+import shlex
+import sys
 from collections.abc import AsyncIterator
 from contextlib import suppress
 from functools import partial
@@ -15,6 +17,7 @@ from hypothesis import strategies as st
 
 from deploy.lab.cluster import Cluster, Machine, install_pve_tools, stop_daemons
 from deploy.lab.cluster.guests import start_all
+from deploy.lab.cluster.machine import CALL_PROGRAM
 from deploy.lab.cluster.options import Usage, parse
 from deploy.lab.cluster.program_server import program_server
 from deploy.lab.cluster.state import Guest, HaResource
@@ -147,6 +150,13 @@ async def test_a_crash_is_printed_whole_and_does_not_affect_the_next_program(lab
     assert ended.err.endswith(f"not simulated: {words}\n")
     ended = await lab.run(lab.member, "pvecm", "apiver")
     assert (ended.out, ended.err, ended.status) == ("1\n", "", 0)
+
+
+async def test_program_of_a_lab_that_0_6_0_has_saved(lab):
+    call = shlex.join([sys.executable, "-IS", str(CALL_PROGRAM.with_suffix(".py")), "ended", str(lab.member)])
+    (lab.member / "usr/local/bin/pvecm").write_text(f'#!/bin/sh\nexec {call} pvecm "$@"\n')
+    ended = await lab.run(lab.member, "pvecm", "apiver")
+    assert (ended.out, ended.status) == ("1\n", 0)
 
 
 async def test_program_of_an_old_lab(lab: Lab) -> None:
