@@ -310,6 +310,14 @@ class Event(StrEnum):
     ACCESS_REFUSED = "access.refused"
     """An invalid sign-in link, password or token, or the role was not sufficient."""
 
+    # What needs a person
+    CONCERN_BEGAN = "concern.began"
+    CONCERN_WORSE = "concern.worse"
+    CONCERN_ENDED = "concern.ended"
+    CONCERN_ACCEPTED = "concern.accepted"
+    CONCERN_REOPENED = "concern.reopened"
+    """It is no longer accepted."""
+
     NOTIFICATION_FAILED = "notification.failed"
     """provd tries again."""
     NOTIFICATION_WORKS = "notification.works"

@@ -1,9 +1,11 @@
 """What needs a person, each with one proposed action."""
 
 from collections.abc import Collection, Iterator
+from datetime import timedelta
 
-from attrs import frozen
+from attrs import field, frozen
 
+from provd.domain.activity import Event
 from provd.domain.checks import Check
 from provd.domain.health import Contact, Reading, Status
 from provd.domain.hosts import Host
@@ -39,6 +41,36 @@ class Concern:
     is_urgent: bool = False
     check: Check | None = None
     """If it comes from one, with its own advice."""
+    subject: str = field()
+    """Tells concerns of one name apart. It is the name of the host by default."""
+    facts: frozenset[str] = frozenset()
+    """Stable words for what is wrong, without ages or error texts. A new one means that it is worse."""
+    can_accept: bool = False
+    """The owner may decide to live with it."""
+    event: Event | None = Event.CONCERN_BEGAN
+    """Notifies its beginning. None: whoever has noticed it notifies it."""
+    grace: timedelta = timedelta(minutes=5)
+    """It is shown at once, and notified when it has lasted this long."""
+
+    @subject.default
+    def _hostname(self) -> str:
+        return self.host.hostname if self.host is not None else ""
+
+    @property
+    def id(self) -> str:
+        return f"{self.name}:{self.subject}" if self.subject else self.name
+
+
+@frozen(kw_only=True)
+class Unseen:
+    """provd cannot tell now whether a concern exists. It is not shown, and neither begins nor ends."""
+
+    name: str
+    subject: str | None = None
+    """None: all concerns of this name."""
+
+
+Finding = Concern | Unseen
 
 
 CHECK_CLUSTER = Action(label="Check the cluster", href="/cluster", command="provd cluster check")

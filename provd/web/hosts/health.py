@@ -11,7 +11,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.text.wording import counted
 from provd.health import concerns, nodes
-from provd.health.concerns import Action, Concern, on_page
+from provd.health.concerns import Action, Concern, Finding, on_page
 from provd.store import hosts, operations
 from provd.store.cluster import guest_tasks
 from provd.web.daemon_parts import Parts
@@ -72,14 +72,18 @@ def cluster_health_view(parts: Parts, found: Sequence[Concern]) -> ClusterHealth
     }
 
 
-def concerns_of(parts: Parts) -> list[Concern]:
+def findings_of(parts: Parts) -> list[Finding]:
     unsaved = parts.node_watch.unsaved
-    found = [
+    return [
         *([concerns.outdated(unsaved)] if unsaved is not None else []),
         *concerns.of_nodes(parts.store.read_cached(nodes.reports).values()),
         *_of_hosts(parts),
         *_of_provd(parts),
     ]
+
+
+def concerns_of(parts: Parts) -> list[Concern]:
+    found = [one for one in findings_of(parts) if isinstance(one, Concern)]
     return sorted(found, key=lambda one: not one.is_urgent)
 
 
