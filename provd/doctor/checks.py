@@ -9,7 +9,6 @@ from ipaddress import IPv4Address
 from pathlib import Path
 from typing import TypeVar
 
-import trio
 from attrs import frozen
 
 from provd.config.provisioning import Config
@@ -25,6 +24,7 @@ from provd.domain.errors import ConfigError
 from provd.netboot import interfaces
 from provd.netboot.dhcp import probe
 from provd.netboot.ipxe.loaders import load_loaders
+from provd.system.threads import lane
 
 T = TypeVar("T")
 
@@ -81,7 +81,7 @@ async def examine(
         Probe(name="server.public_url", seconds=REMOTE, run=partial(check_public_url, environment)),
         Probe(name="server.image_url", seconds=REMOTE, run=partial(check_image_url, environment)),
         Probe(name="cluster", seconds=REMOTE, run=partial(check_cluster, config)),
-        here(name="clock", run=local(lambda: [check_clock()])),
+        here(name="clock", run=local(check_own_clock)),
         here(
             name="credentials",
             run=local(
@@ -120,15 +120,19 @@ def own_address(config: Config) -> IPv4Address | None:
 
 async def in_thread(look: Callable[..., T], *arguments: object) -> T:
     """A disk that hangs blocks the thread, not the doctor."""
-    return await trio.to_thread.run_sync(partial(look, *arguments), abandon_on_cancel=True)
+    return await lane(look).run(partial(look, *arguments))
 
 
 def local(look: Callable[..., Iterable[Check]], *arguments: object) -> Callable[[], Awaitable[list[Check]]]:
     """Run a synchronous check in a thread."""
-    return partial(in_thread, lambda: list(look(*arguments)))
+    return partial(lane(look).run, lambda: list(look(*arguments)))
 
 
 # --- this machine ---------------------------------------------------------------------------------
+
+
+def check_own_clock() -> Iterable[Check]:
+    return [check_clock()]
 
 
 def check_interface(config: Config) -> Iterable[Check]:

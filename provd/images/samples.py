@@ -5,7 +5,6 @@ from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from hashlib import sha256
 
-import trio
 from attrs import field, frozen
 
 from provd.domain.errors import BadImage
@@ -15,6 +14,7 @@ from provd.images.files import ImageFiles
 from provd.images.installer_access import Served
 from provd.images.installer_files import etag
 from provd.store.images import Image
+from provd.system.threads import lane
 
 NAME = "sample"
 PIECE = 64 << 10
@@ -39,7 +39,7 @@ class ImageSamples:
         """Its URL works until the block ends. Raises `BadImage`."""
         found = self.files.find(image)
         parts = tuple(file.whole.cut(max(0, file.size - PIECE), file.size) for file in found)
-        digest = await trio.to_thread.run_sync(_digest, parts, abandon_on_cancel=True)
+        digest = await lane(_digest).run(lambda: _digest(parts))
         # An HTTP cache selects the content by the last 16 digits, so it has to ask provd.
         token = f"{NAME}-{secrets.token_hex(8)}"
         file = CompositeFile(parts, etag(NAME, *found))

@@ -16,6 +16,7 @@ from provd.domain.errors import StoreError
 from provd.recovery.contents import require_room
 from provd.recovery.copy_file import outdated, owner_of
 from provd.system.files import sync_path
+from provd.system.threads import lane
 
 T = TypeVar("T")
 
@@ -70,7 +71,7 @@ async def _in_thread(directory: Path, work: Callable[[], T], seconds: float) -> 
     """A share whose server is down can block a thread for ever."""
     try:
         with trio.fail_after(seconds):
-            return await trio.to_thread.run_sync(work, abandon_on_cancel=True)
+            return await lane(directory).run(work)
     except trio.TooSlowError as exc:
         raise StoreError("it does not respond") from exc
     except OSError as exc:

@@ -32,6 +32,7 @@ from attrs import define, frozen
 from provd.domain.errors import HostKeyMismatch, SshFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.keys import KeyPair
+from provd.system.threads import run_abandonable
 
 if TYPE_CHECKING:  # functions import it: most of the time, an idle provd needs no SSH
     import paramiko
@@ -286,7 +287,7 @@ class Session:
                 token.run_sync_soon(ended.set)
 
         try:
-            return await trio.to_thread.run_sync(watched, abandon_on_cancel=True, limiter=WORKERS)
+            return await run_abandonable(watched, WORKERS)
         except trio.Cancelled:
             self.hang_up()
             with trio.move_on_after(CLOSE_SECONDS, shield=True):
@@ -310,7 +311,7 @@ class Session:
         """Close the connection and end paramiko's threads. The caller limits the time."""
         self.hang_up()
         if self.transport.is_alive():
-            await trio.to_thread.run_sync(self.transport.join, abandon_on_cancel=True, limiter=WORKERS)
+            await run_abandonable(self.transport.join, WORKERS)
         # Last, because a thread that still reads could otherwise read from a reused descriptor.
         self.sock.close()
         self.transport.packetizer.complete_handshake()  # stops a timer thread
@@ -355,7 +356,7 @@ async def learn_host_key(address: str, port: int) -> HostKey:
 async def open_session(address: str, port: int, peer: str) -> Session:
     """Open a TCP connection for a session, which the caller closes. Raises `SshFailed`."""
     # In a thread, because the first import takes up to a second.
-    await trio.to_thread.run_sync(import_module, "paramiko", abandon_on_cancel=True)
+    await run_abandonable(lambda: import_module("paramiko"), WORKERS)
     import paramiko
 
     sock = await dial(address, port, peer)

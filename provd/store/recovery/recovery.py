@@ -1,7 +1,7 @@
 """Whether provd makes copies of itself, where they are, and what a recovery has left to do."""
 
 import json
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 from enum import StrEnum
 from typing import Any
@@ -10,7 +10,7 @@ from attrs import asdict, evolve, frozen
 
 from provd.store.database import Db, optional_moment, timestamp
 
-_TIMES = ("keyed_at", "named_at", "tried_at", "recovered_at")
+_TIMES = ("keyed_at", "named_at", "tried_at", "recovered_at", "known_until")
 _LISTS = ("other_copies", "other_access", "notes")
 
 
@@ -32,6 +32,13 @@ class State:
     sealed_former: bytes | None
     recovered_at: datetime | None
     notes: tuple[str, ...]
+    known_until: datetime | None
+    newer: Mapping[str, Sequence[str]]
+
+    @property
+    def is_outdated(self) -> bool:
+        """provd has seen copies that this state has not written, and the owner has not decided yet."""
+        return bool(self.newer)
 
 
 class Kind(StrEnum):
@@ -63,14 +70,14 @@ def state(db: Db) -> State:
     del row["id"]
     row |= {name: optional_moment(row[name]) for name in _TIMES}
     row |= {name: tuple(json.loads(row[name])) for name in _LISTS}
-    return State(**row | {"declined": bool(row["declined"])})
+    return State(**row | {"declined": bool(row["declined"]), "newer": json.loads(row["newer"])})
 
 
 def update(db: Db, **changes: Any) -> None:
     """Change these fields of `State`."""
     row = asdict(evolve(state(db), **changes))
     row |= {name: row[name] and timestamp(row[name]) for name in _TIMES}
-    row |= {name: json.dumps(row[name]) for name in _LISTS}
+    row |= {name: json.dumps(row[name]) for name in (*_LISTS, "newer")}
     db.execute(f"UPDATE recovery SET {', '.join(f'{name} = :{name}' for name in changes)}", row)
 
 
@@ -105,6 +112,26 @@ def put_place(db: Db, place: Place) -> None:
 
 def forget_places(db: Db, kind: Kind | None = None) -> None:
     db.execute("DELETE FROM copy_places WHERE kind = coalesce(?, kind)", (kind,))
+
+
+def known_copies(db: Db) -> frozenset[tuple[str, str]]:
+    """The name and the place of each."""
+    return frozenset((name, place) for name, place in db.execute("SELECT name, place FROM known_copies"))
+
+
+def add_known_copy(db: Db, name: str, place: str) -> None:
+    db.execute("INSERT OR IGNORE INTO known_copies (name, place) VALUES (?, ?)", (name, place))
+
+
+def forget_known_copies(db: Db, keep: int) -> list[str]:
+    """Returns the names of the oldest ones, which it has removed."""
+    rows = db.execute(
+        """DELETE FROM known_copies
+            WHERE name <= (SELECT name FROM known_copies ORDER BY name DESC LIMIT 1 OFFSET ?)
+        RETURNING name""",
+        (keep,),
+    )
+    return [name for (name,) in rows]
 
 
 def newest(db: Db, events: Sequence[str]) -> tuple[int | None, int | None]:

@@ -17,6 +17,7 @@ from attrs import frozen
 
 from provd.domain.errors import BadImage
 from provd.images.composite_file import Extent, Part
+from provd.system.threads import run_abandonable
 
 STALL_SECONDS = 30
 """How long a client can stop reading. iPXE sometimes moves an initrd in memory."""
@@ -163,7 +164,7 @@ async def sendfile_from_disk(out: int, fd: int, offset: int, count: int, disk: t
             return os.sendfile(out, fd, offset, count)
 
     try:
-        return await trio.to_thread.run_sync(send, abandon_on_cancel=True, limiter=disk)
+        return await run_abandonable(send, disk)
     finally:
         with suppress(IndexError):
             held.pop().close()
