@@ -31,7 +31,7 @@ async def keep_running(fleet: Fleet, what: str, work: Callable[[], Awaitable[T]]
         try:
             return await until_available(what, work)
         except* Exception as group:
-            _report(fleet, what, group)
+            report_failure(fleet, what, group)
         await backoff.wait()
 
 
@@ -57,7 +57,7 @@ async def keep_serving(
         except* Exception as group:
             if not has_started:
                 raise
-            _report(fleet, what, group)
+            report_failure(fleet, what, group)
         await backoff.wait()
 
 
@@ -67,15 +67,17 @@ def contained(fleet: Fleet, what: str) -> Iterator[None]:
     try:
         yield
     except* Exception as group:
-        _report(fleet, what, group)
+        report_failure(fleet, what, group)
 
 
-def _report(fleet: Fleet, what: str, group: ExceptionGroup[Exception]) -> None:
+def report_failure(fleet: Fleet, what: str, group: ExceptionGroup[Exception]) -> str:
+    """Returns the reason."""
     error = leaves_of(group)[0]
     # Only the text of an expected error is known to have no secret.
     reason = str(error) if isinstance(error, ProvdError) else f"internal error ({type(error).__name__})"
     log.error("%s failed: %s", what, reason, exc_info=group)
     fleet.failed_tasks[what] = (now(), reason)
+    return reason
 
 
 @define(eq=False)

@@ -23,6 +23,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, Store, now
+from provd.store.duties.roster import Roster
 from provd.store.retry import PAUSE_SECONDS
 from provd.system.journal import log_context
 
@@ -91,6 +92,7 @@ class Fleet:
     def __init__(self, store: Store, change_signal: ChangeSignal) -> None:
         self.store = store
         self.change_signal = change_signal
+        self.duties = Roster(store)
         self.disarmed: set[HostId] = set()
         """Hosts whose operation is ending. They boot from disk, whatever their state in the database."""
         self.resetting: set[HostId] = set()

@@ -1,0 +1,125 @@
+"""Regular work, and when it is due and overdue.
+
+Only the last success decides what is overdue, so it does not matter whether work fails, hangs or is skipped.
+"""
+
+from datetime import datetime, timedelta
+from enum import StrEnum
+
+from attrs import evolve, field, frozen
+
+from provd.domain.activity import Event
+
+SMALL_STEP = timedelta(minutes=1)
+"""A clock that is set back by less hides no gap that matters."""
+
+
+@frozen(kw_only=True)
+class Duty:
+    """In its texts, `{subject}` stands for the subject."""
+
+    name: str
+    """Stable, for programs. It also names the concern."""
+    done: str
+    """Follows "provd has not": `saved the settings of {subject}`."""
+    every: timedelta
+    overdue_after: timedelta
+    retry: timedelta = field()
+    """The pause after a failure."""
+    deadline: timedelta = timedelta(minutes=10)
+    """For one attempt."""
+    catch_up: timedelta = timedelta(minutes=30)
+    """Late work gets this time once, because provd may have been off, or its clock may have jumped."""
+    is_vital: bool = False
+    """provd cannot work without it."""
+    of_nodes: bool = False
+    """Its subjects are the names of nodes, in lower case."""
+    covered_by: tuple[str, ...] = ()
+    """The names of concerns that say more about the same gap."""
+    event: Event = Event.CONCERN_BEGAN
+    advice: str = "Read `journalctl -u provd`, and restart provd if it names no cause."
+    label: str = "Check provd"
+    command: str = "provd doctor"
+    href: str = "/doctor"
+    """`#part` is on the page of the subject's host."""
+
+    @retry.default
+    def _at_least_hourly(self) -> timedelta:
+        return min(self.every, timedelta(hours=1))
+
+
+@frozen(kw_only=True)
+class Record:
+    """What is known about one subject of a duty."""
+
+    owed_since: datetime
+    tried_at: datetime | None = None
+    succeeded_at: datetime | None = None
+    failures: int = 0
+    """In a row."""
+    error: str = ""
+    late_since: datetime | None = None
+    """When provd noticed that the last success is too old. It is stored, so a restart gains no time."""
+
+    @property
+    def gap_since(self) -> datetime:
+        return self.succeeded_at or self.owed_since
+
+    def after_attempt(self, at: datetime, error: str) -> "Record":
+        if error:
+            return evolve(self, tried_at=at, failures=self.failures + 1, error=error)
+        return Record(owed_since=min(self.owed_since, at), tried_at=at, succeeded_at=at)
+
+
+class Verdict(StrEnum):
+    ON_TIME = "on_time"
+    EXCUSED = "excused"
+    CATCHING_UP = "catching_up"
+    OVERDUE = "overdue"
+
+
+@frozen(kw_only=True)
+class Standing:
+    duty: Duty
+    subject: str
+    record: Record
+    verdict: Verdict
+    excuse: str = ""
+
+
+def due_in(duty: Duty, record: Record, at: datetime) -> timedelta:
+    """Zero: it is due. An attempt in the future means that the clock was set back."""
+    if record.tried_at is None or record.tried_at > at:
+        return timedelta()
+    return max(timedelta(), record.tried_at + (duty.retry if record.failures else duty.every) - at)
+
+
+def judge(duty: Duty, subject: str, record: Record, at: datetime, excuse: str = "") -> Standing:
+    """The record in the result takes the place of `record`."""
+    record, late_since = _out_of_the_future(record, at), None
+    if excuse:
+        verdict = Verdict.EXCUSED
+    elif record.late_since is None and at - record.gap_since < duty.overdue_after:
+        verdict = Verdict.ON_TIME
+    else:
+        late_since = record.late_since or at
+        verdict = Verdict.OVERDUE if at - late_since >= duty.catch_up else Verdict.CATCHING_UP
+    if late_since != record.late_since:
+        record = evolve(record, late_since=late_since)
+    return Standing(duty=duty, subject=subject, record=record, verdict=verdict, excuse=excuse)
+
+
+def _out_of_the_future(record: Record, at: datetime) -> Record:
+    """After the clock was set back, the work is due, and the gap keeps its known length."""
+    ahead = max(record.gap_since, record.tried_at or at, record.late_since or at) - at
+    if ahead < SMALL_STEP:
+        return record
+    if record.gap_since <= at and record.late_since is not None:  # Perhaps only the wrong clock made it late.
+        return evolve(record, tried_at=None, late_since=min(record.late_since, at))
+    return evolve(
+        record,
+        owed_since=record.owed_since - ahead,
+        tried_at=None,
+        succeeded_at=record.succeeded_at - ahead if record.succeeded_at else None,
+        late_since=record.late_since - ahead if record.late_since else None,
+    )

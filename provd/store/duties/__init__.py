@@ -1,0 +1,1 @@
+"""Regular work: its table, and the loop that runs it."""
