@@ -26,7 +26,7 @@ from provd.notifications import certificates, pending_updates
 from provd.operations import inventory_outbox
 from provd.operations.hardware_history import MemberHardware
 from provd.profile.restore import spool
-from provd.profile.saved.upkeep import Upkeep
+from provd.profile.saved.upkeep import Upkeep, confirmed_time
 from provd.recovery import swap
 from provd.settings.layers import with_stored
 from provd.store import activity
@@ -146,7 +146,12 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         watchdog = partial(systemd.feed_watchdog, systemd.watchdog_interval(environ))
         services.start_soon(running, "the watchdog", watchdog)
         services.start_soon(running, "the hourly clean-up", partial(prune, parts))
-        upkeep = Upkeep(parts.old_system.snapshots, parts.old_system.archives, parts.change_signal)
+        upkeep = Upkeep(
+            parts.old_system.snapshots,
+            parts.old_system.archives,
+            parts.change_signal,
+            parts.cluster_connection.clock_doubt,
+        )
         services.start_soon(running, "the clean-up of saved files", upkeep.clean)
         services.start_soon(running, "the check of the saved settings", upkeep.verify)
         sign_in = partial(first_access.log_sign_in_links, config, parts.store)
@@ -252,13 +257,15 @@ async def resume_operations(
 async def prune(parts: Parts) -> None:
     """Delete old activity rows, old snapshots and expired keys of failed joins, every hour."""
 
-    def forget(db: Db) -> None:
+    def forget(confirmed: datetime | None, db: Db) -> None:
         activity.prune(db, now())
-        rejoins.forget_expired(db, now())
+        if confirmed is not None:
+            rejoins.forget_expired(db, confirmed)
         snapshots.prune(db)
 
     while True:
-        await until_available("the hourly clean-up", partial(parts.store.write, forget))
+        confirmed = await confirmed_time(parts.cluster_connection.clock_doubt)
+        await until_available("the hourly clean-up", partial(parts.store.write, partial(forget, confirmed)))
         fill_reserve(parts.config.paths.state_dir)
         await trio.sleep(3600)
 

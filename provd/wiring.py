@@ -299,6 +299,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     Kind.RESTART: restart_starter,
                 },
                 download=pending_updates.download,
+                clock_doubt=connection.clock_doubt,
                 passwords=passwords,
                 protection=protection,
                 survey=connection.survey,

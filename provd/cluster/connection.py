@@ -30,7 +30,9 @@ from provd.cluster.status.survey import survey
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.errors import ClusterFailed, Invalid
+from provd.domain.hosts import CLOCK_TOLERANCE, CLOCK_WRONG
 from provd.domain.text.secrets import Secret
+from provd.domain.text.wording import duration
 from provd.store.cluster import known_guests
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Store, now
@@ -161,20 +163,37 @@ class ClusterConnection:
             raise Invalid(f"{refusal.reason.cause}. {advice}", "cluster_password")
 
     async def clock_difference(self) -> timedelta | None:
-        """How far the cluster's clock is ahead of ours. None: no known member responded in time."""
-        found: list[timedelta] = []
+        """How far the cluster's clock is ahead of ours. None: no known member responded in time.
+
+        A container has the clock of its node. So two members decide, and of one against one, the worse.
+        """
+        near: list[timedelta] = []
+        far: list[timedelta] = []
         with trio.move_on_after(CLOCK_SECONDS):
             async with trio.open_nursery() as nursery:
 
                 async def ask(member: RememberedMember) -> None:
                     with suppress(ClusterFailed):
                         there = await read_clock(member.address, self.section.api_port, member.fingerprint)
-                        found.append(there - now())
-                        nursery.cancel_scope.cancel(reason="one response is enough")
+                        alike = near if abs(there - now()) <= CLOCK_TOLERANCE else far
+                        alike.append(there - now())
+                        if len(alike) > 1:
+                            nursery.cancel_scope.cancel(reason="two members agree")
 
                 for member in self.remembered():
                     nursery.start_soon(ask, member)
-        return found[0] if found else None
+        return next(iter(max(far, near, key=len)), None)
+
+    async def clock_doubt(self) -> str:
+        """Why nothing may be started or deleted by provd's clock now. Empty: no cluster contradicts it."""
+        if not self.remembered():
+            return ""
+        if (difference := await self.clock_difference()) is None:
+            return "no node answers, so provd cannot compare its clock with the cluster's"
+        if abs(difference) <= CLOCK_WRONG:
+            return ""
+        apart = duration(abs(difference).total_seconds())
+        return f"the clock of provd's machine differs from the cluster's by {apart}"
 
     def remembered(self) -> tuple[RememberedMember, ...]:
         return self.known.remembered()

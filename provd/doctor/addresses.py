@@ -14,12 +14,13 @@ import trio
 
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, Result, blocked, ok, unknown, warning
+from provd.domain.hosts import CLOCK_WRONG
 from provd.system.http_client import HTTPError, InvalidURL, describe_failure, find_mismatch, open_client
 
 HEALTH = "/healthz"
 
 # Cluster members refuse tickets from more than five minutes in the future (PVE::Ticket).
-TOO_FAR_OFF, NOTICEABLY_OFF = 300.0, 30.0
+TOO_FAR_OFF, NOTICEABLY_OFF = CLOCK_WRONG.total_seconds(), 30.0
 """Seconds."""
 
 

@@ -24,6 +24,8 @@ IPAddress = IPv4Address | IPv6Address
 IPInterface = IPv4Interface | IPv6Interface
 
 CLOCK_TOLERANCE = timedelta(minutes=1)
+CLOCK_WRONG = timedelta(minutes=5)
+"""A clock that differs more from the cluster's starts and deletes nothing."""
 
 TEST_MACHINE = "test machine"
 """The server type of the machine of a test installation. No key of a real one has a space."""

@@ -114,6 +114,7 @@ class ClusterRenewer:
     protection: Protection
     survey: Callable[[], Awaitable[Survey]]
     download: Callable[[Sequence[Host]], Awaitable[None]]
+    clock_doubt: Callable[[], Awaitable[str]]
     wait: Waiting = field(init=False, factory=Waiting)
     _starting: trio.Lock = field(init=False, factory=trio.Lock)
     """Held while a rebuild starts, so that none starts after a request to pause."""
@@ -307,6 +308,8 @@ class ClusterRenewer:
             survey = await self.survey()
         except ClusterFailed as exc:
             return [rollout.Trouble("", str(exc).removesuffix("."), "Run `provd cluster check`")]
+        if (renewal := self.latest) and renewal.window and (doubt := await self.clock_doubt()):
+            return [rollout.Trouble("", doubt, "Run `provd doctor`")]
         async with self._starting:
             renewal = self.latest
             if renewal is None or next_step(renewal, now().astimezone()) != Rebuild(turn):

@@ -5,7 +5,7 @@ checks if it stops during them, and never starts twice.
 """
 
 from collections.abc import Awaitable, Callable
-from datetime import datetime, tzinfo
+from datetime import datetime
 
 import trio
 from attrs import evolve, frozen
@@ -34,10 +34,12 @@ from provd.store.cluster import renewals
 from provd.store.cluster import schedule as stored
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
+from provd.system.time_zone import local_zone_name, zone_named
 from provd.updates.pending import PendingUpdates
 
 LOOK_SECONDS = 60.0
 """The longest sleep, because the clock can be set meanwhile."""
+_NOT_STARTED = "the scheduled update did not start"
 
 
 @frozen(kw_only=True, eq=False)
@@ -47,24 +49,30 @@ class UpdateScheduler:
     pending: PendingUpdates
     find_members: Callable[[], Awaitable[object]]
     clock: Callable[[], datetime] = now
-    zone: tzinfo | None = None
-    """None: that of provd's machine."""
 
     def upcoming(self, db: Db) -> tuple[Schedule, Opening] | None:
         """The schedule with its next window, which may be open. None: it is off."""
         if (schedule := stored.get(db)) is None:
             return None
-        return schedule, next_opening(schedule, self.clock(), stored.used(db), self.zone)
+        return schedule, next_opening(schedule, self.clock(), stored.used(db), zone_named(schedule.timezone))
+
+    def zone_name(self, db: Db) -> str | None:
+        """That of the schedule, or the default for a new one. None: the machine's zone has no name."""
+        schedule = stored.get(db)
+        return (schedule.timezone if schedule else None) or local_zone_name(self.clock())
 
     async def save(self, schedule: Schedule, by: str) -> None:
         """Starts nothing now: a window that is open is skipped. A suspended schedule stays suspended."""
+        schedule = evolve(schedule, timezone=schedule.timezone or self.fleet.store.read(self.zone_name))
+        if problem := _unknown_zone(schedule):
+            raise Conflict(problem)
 
         def write(change: Change) -> None:
             if (former := stored.get(change.db)) == schedule:
                 return
             if former is None:
                 stored.accept_failures(change.db)
-            first = next_opening(schedule, at := self.clock(), (), self.zone)
+            first = next_opening(schedule, at := self.clock(), (), zone_named(schedule.timezone))
             stored.put(change.db, schedule, skipped=first.name if first.opens_at <= at else "")
             _note_change(change, f"{by} scheduled updates for {schedule}: {schedule.options}")
 
@@ -93,16 +101,38 @@ class UpdateScheduler:
 
     async def serve(self) -> None:
         """Until cancelled."""
+        await self._keep_zone()
         while True:
             changed, seconds = self.fleet.change_signal.next(), float("inf")
             if (upcoming := self.fleet.store.read(self.upcoming)) is not None:
                 schedule, opening = upcoming
                 seconds = min(LOOK_SECONDS, (opening.opens_at - self.clock()).total_seconds())
                 if seconds <= 0:
-                    await self._use(schedule, opening)
+                    await self._open(schedule, opening)
                     continue
             with trio.move_on_after(seconds):
                 await changed.wait()
+
+    async def _keep_zone(self) -> None:
+        """A schedule from before 0.7.0 has none, and keeps the times that it has on this machine."""
+        schedule = self.fleet.store.read(stored.get)
+        if schedule and schedule.timezone is None and (name := local_zone_name(self.clock())):
+
+            def write(change: Change) -> None:
+                stored.set_zone(change.db, name)
+                _note_change(change, f"the schedule of updates keeps the time zone of this machine, {name}")
+
+            await self.fleet.change(write)
+
+    async def _open(self, schedule: Schedule, opening: Opening) -> None:
+        """A time that is in doubt uses up no window, because the real one may still come."""
+        if doubt := _unknown_zone(schedule) or await self.renewer.clock_doubt():
+            doubted = evolve(opening, name=f"{opening.name} in doubt")
+            if doubted.name not in self.fleet.store.read(stored.used):
+                await self._record(schedule, doubted, RunResult.NOT_STARTED, f"{_NOT_STARTED}: {doubt}")
+            await trio.sleep(LOOK_SECONDS)
+        elif opening.opens_at <= self.clock() < opening.closes_at:  # The clock may just have been set.
+            await self._use(schedule, opening)
 
     async def _use(self, schedule: Schedule, opening: Opening) -> None:
         try:
@@ -114,8 +144,10 @@ class UpdateScheduler:
         except ProvdError as exc:
             advice = [one.advice for one in exc.checks] if isinstance(exc, BlockedByChecks) else []
             why = " ".join([str(exc), *advice]).rstrip(". ")
-            result, message = RunResult.NOT_STARTED, f"the scheduled update did not start: {why}"
+            result, message = RunResult.NOT_STARTED, f"{_NOT_STARTED}: {why}"
+        await self._record(schedule, opening, result, message)
 
+    async def _record(self, schedule: Schedule, opening: Opening, result: RunResult, message: str) -> None:
         def write(change: Change) -> None:
             if stored.get(change.db) != schedule:
                 return
@@ -199,6 +231,12 @@ class UpdateScheduler:
             return True
         is_due = isinstance(found, Updates) and bool(found.restart_due)
         return is_due and (await self.renewer.unattended(host, request)).restart_hosts
+
+
+def _unknown_zone(schedule: Schedule) -> str:
+    if schedule.timezone is None or zone_named(schedule.timezone):
+        return ""
+    return f"provd's machine does not know the time zone {schedule.timezone}. Run `apt install tzdata` there"
 
 
 def _note_change(change: Change, message: str) -> None:

@@ -24,7 +24,7 @@ from provd.recovery.copy_file import Summary
 from provd.recovery.handover import Former
 from provd.settings import keys, sealing
 from provd.store import activity, hosts, images, settings
-from provd.store.cluster import accounts, created_cluster, members, node_readings, own_access
+from provd.store.cluster import accounts, created_cluster, members, node_readings, own_access, schedule
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, open_store
 from provd.store.recovery import recovery, takeover
@@ -151,6 +151,11 @@ class Adoption:
             yield (
                 "Copies on the nodes can be newer than this file. They stay until you run "
                 "`provd recovery others --remove --with-copies`"
+            )
+        if (scheduled := schedule.get(db)) is not None and scheduled.timezone is None:
+            yield (
+                "The schedule of updates has no time zone in this copy, and gets that of this machine. "
+                "Check it with `provd cluster schedule show`"
             )
         if not config.network_confirmed:
             yield "Network boot is off until you confirm this machine's network on the page Settings"

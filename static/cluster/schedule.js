@@ -9,7 +9,8 @@ const PATH = "/api/cluster/update/schedule";
 const OPTIONS = ["restart_hosts", "restart_guests", "shut_down_guests"];
 
 wireForm("schedule-form", async (fields) => {
-  await call("PUT", PATH, { ...fields, ...Object.fromEntries(OPTIONS.map((name) => [name, name in fields])) });
+  const options = Object.fromEntries(OPTIONS.map((name) => [name, name in fields]));
+  await call("PUT", PATH, { ...fields, ...options, timezone: fields.timezone || null });
   byId("schedule-dialog").close();
   await refresh();
 });

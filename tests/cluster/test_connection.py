@@ -164,6 +164,21 @@ async def test_compares_the_clock_with_any_known_member(tmp_path: Path) -> None:
         with lab.cluster.edit() as state:
             state.faults.peer_down = ["pve1", "pve2", "pve3"]
         assert await lab.connection.clock_difference() is None
+        assert "no node answers" in await lab.connection.clock_doubt()
+
+
+async def test_the_node_that_shares_its_clock_with_provd_does_not_confirm_it_alone(tmp_path, monkeypatch):
+    async def read_clock(*_):
+        if not hours:
+            raise ClusterFailed("it is off")
+        return now() + timedelta(hours=hours.pop(0))
+
+    async with open_lab(tmp_path) as lab:
+        await lab.served_by()
+        monkeypatch.setattr("provd.cluster.connection.read_clock", read_clock)
+        for answers, is_wrong in (([0, 9, 9], True), ([0, -9], True), ([9, 0, 0], False), ([0], False)):
+            hours = list(answers)
+            assert bool(await lab.connection.clock_doubt()) is is_wrong, answers
 
 
 # --- logging in -----------------------------------------------------------------------------------

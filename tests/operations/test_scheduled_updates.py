@@ -1,5 +1,6 @@
 """The loops of the schedule, the renewal and the notification about pending updates, on a mock clock."""
 
+import time
 from contextlib import asynccontextmanager
 from datetime import UTC, datetime, timedelta
 from types import SimpleNamespace
@@ -34,7 +35,7 @@ from provd.store.host_changes import Fleet
 HOUR, DAY, WEEK = 3600, 24 * 3600, 7 * 24 * 3600
 SUNDAY = datetime(2027, 1, 10, tzinfo=UTC)
 """The clock starts here."""
-SCHEDULE = Schedule(weekday=Weekday.SUNDAY, window=Window.parse("02:00-05:00"))
+SCHEDULE = Schedule(weekday=Weekday.SUNDAY, window=Window.parse("02:00-05:00"), timezone="UTC")
 CURL = Updates(packages=(Package("curl", "1", "2"),))
 
 
@@ -46,7 +47,7 @@ class Lab:
         self.hosts = []
         self.found, self.checks, self.outlook, self.outcome = CURL, (), Outlook(), Outcome.DONE
         self.check_seconds, self.update_seconds, self.clock_error = 0, 600, 0
-        self.offline = ()
+        self.offline, self.doubt = (), ""
         self.started = []
         """Host names, with whether they may restart."""
         self.own_guest = SimpleNamespace(last=None)
@@ -57,6 +58,7 @@ class Lab:
             protection=Protection(self.own_guest),
             survey=self.survey,
             download=self.ask_all,
+            clock_doubt=self.clock_doubt,
         )
         self.scheduler = UpdateScheduler(
             fleet=self.fleet,
@@ -64,11 +66,13 @@ class Lab:
             pending=self,
             find_members=self.survey,
             clock=self.now,
-            zone=UTC,
         )
 
     def now(self):
         return SUNDAY + timedelta(seconds=trio.current_time() + self.clock_error)
+
+    async def clock_doubt(self):
+        return self.doubt
 
     async def survey(self):
         cluster = SimpleNamespace(node=bool, quorate=True, offline=self.offline, qdevice_votes=0)
@@ -192,6 +196,48 @@ async def test_a_clock_that_was_far_ahead_blocks_no_window(lab, autojump_clock):
     lab.clock_error = 0
     await lab.run_until(DAY)
     assert lab.started == BOTH * 2
+
+
+async def test_a_clock_that_the_cluster_contradicts_starts_nothing_and_uses_up_no_window(lab, autojump_clock):
+    lab.clock_error, lab.doubt = 2 * HOUR, "the clocks differ"
+    await lab.run_until(HOUR + 60)
+    assert lab.started == []
+    assert lab.notified == ["attention: the scheduled update did not start: the clocks differ"]
+    lab.clock_error, lab.doubt = 0, ""
+    await lab.run_until(DAY)
+    assert lab.started == BOTH
+
+
+async def test_a_clock_that_goes_wrong_during_a_run_starts_no_further_node(lab, autojump_clock):
+    async with lab.running():
+        await trio.sleep_until(2 * HOUR + 60)
+        lab.doubt = "the clocks differ"
+        await trio.sleep_until(DAY)
+    assert lab.started == [("pve1", True)]
+    assert "the clocks differ" in lab.notified[-1]
+
+
+@pytest.fixture
+def move_to():
+    with pytest.MonkeyPatch.context() as patch:
+        yield lambda zone: (patch.setenv("TZ", zone), time.tzset())
+    time.tzset()
+
+
+@pytest.mark.parametrize("zone", ["America/Los_Angeles", "PST8PDT,M3.2.0,M11.1.0"])
+@pytest.mark.parametrize("is_old", [False, True])
+async def test_a_schedule_keeps_its_times_on_another_machine(lab, autojump_clock, move_to, zone, is_old):
+    move_to(zone)
+    await lab.scheduler.turn_off("anna")
+    plain = evolve(SCHEDULE, timezone=None)
+    await (lab.store.write(lambda db: stored.put(db, plain)) if is_old else lab.scheduler.save(plain, "anna"))
+    await lab.run_until(60)
+    move_to("UTC")
+    await lab.scheduler.save(evolve(plain, restart_guests=True), "anna")
+    await lab.run_until(10 * HOUR - 1)
+    assert (lab.started, lab.store.read(stored.get).timezone) == ([], "America/Los_Angeles")
+    await lab.run_until(11 * HOUR)
+    assert lab.started == BOTH
 
 
 @pytest.mark.parametrize(("back", "started"), [(4 * HOUR, BOTH), (5 * HOUR, [])])

@@ -30,7 +30,8 @@ def show(client: Client, output: str) -> None:
 @schedule.command("set")
 @click.argument("week", type=click.Choice(WEEKS, case_sensitive=False), metavar="WEEK")
 @click.argument("weekday", type=click.Choice(WEEKDAYS, case_sensitive=False), metavar="WEEKDAY")
-@click.option("--between", "window", metavar="22:00-06:00", required=True, help="In provd's local time.")
+@click.option("--between", "window", metavar="22:00-06:00", required=True, help="In its time zone.")
+@click.option("--timezone", metavar="Europe/Vienna", help="Default: as before, or that of provd's machine.")
 @guests_option
 @shut_down_option
 @no_restart_option
@@ -41,7 +42,8 @@ def set_schedule(client: Client, /, no_restart: bool, output: str, **chosen: obj
 
     WEEK is every, or for one run a month first, second, third, fourth or last. The window opens on WEEKDAY.
     """
-    print_schedule(client.request("PUT", PATH, {**chosen, "restart_hosts": not no_restart}), output)
+    given = {name: value for name, value in chosen.items() if value is not None}
+    print_schedule(client.request("PUT", PATH, {**given, "restart_hosts": not no_restart}), output)
 
 
 @schedule.command()
@@ -72,7 +74,7 @@ def print_schedule(found: Json, output: str) -> None:
     print_fields(
         {
             "schedule": found["summary"],
-            "time zone": found["schedule"] and found["timezone"],
+            "time zone": found["schedule"] and (found.get("zone") or found["timezone"]),
             "next run": upcoming and minute(upcoming["opens_at"]),
             "suspended": suspended and f"{suspended['reason']} To go on: provd cluster schedule resume",
             "last run": last and f"{minute(last['at'])}  {last['message']}",

@@ -11,6 +11,8 @@ from attrs import frozen
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.renewal import Window
 from provd.domain.cluster.updates import Outlook, Updates
+from provd.domain.errors import Invalid
+from provd.domain.installation.timezones import TIMEZONES
 from provd.domain.operations import Operation, Outcome
 from provd.domain.text.wording import listed
 
@@ -43,6 +45,12 @@ class Week(StrEnum):
     LAST = "last"
 
 
+def parse_zone(text: str) -> str:
+    if text.strip() not in TIMEZONES:
+        raise Invalid(f"{text[:40]!r} is not a time zone: use a name like Europe/Vienna, or UTC", "timezone")
+    return text.strip()
+
+
 @frozen(kw_only=True)
 class Schedule:
     weekday: Weekday
@@ -50,7 +58,9 @@ class Schedule:
     week: Week = Week.EVERY
     """`every` is weekly. The others are monthly, like the first Sunday."""
     window: Annotated[Window, Window.parse]
-    """Like `02:00-05:00`, in provd's local time. It can include midnight."""
+    """Like `02:00-05:00`, in the schedule's time zone. It can include midnight."""
+    timezone: Annotated[str, parse_zone] | None = None
+    """Like `Europe/Vienna`. Default: that of the present schedule, or else that of provd's machine."""
     restart_guests: bool = False
     """Allow provd to shut down guests that cannot migrate live, to move them and to start them again."""
     shut_down_guests: bool = False

@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Awaitable, Callable, Iterable, Iterator
-from datetime import datetime
+from datetime import UTC, datetime
 from functools import partial
 from hashlib import sha256
 from importlib.resources import files as resources
@@ -98,6 +98,7 @@ class Archives:
             command = f"unshare --mount --propagation private {shell(_UNCOVER, command, *covering)}"
         paths = encode("\0".join([*wanted.promised, *wanted.usual]))
         async with self._writing:
+            at = await _later_clock(session)
             with archives.open_archives(self.path) as store:
                 await content.sweep(store, self.seal, archives.trees)
                 async with open_stream(session, command, paths) as stream:
@@ -110,17 +111,20 @@ class Archives:
                     message = f"the archive's {wording.size(room)} are full. Lost logs and state: {names}"
                     await report(Event.ARCHIVE_INCOMPLETE, message, Level.WARNING)
                 await store.write(
-                    lambda db: archives.add(db, host, operation, tree, chosen.files, chosen.size, now())
+                    lambda db: archives.add(db, host, operation, tree, chosen.files, chosen.size, at)
                 )
         if (archive := self.taken_by(host, operation)) is None:
             raise StoreError(f"{self.path} was deleted meanwhile")
         return archive
 
-    async def clean(self, main: Store, at: datetime) -> None:
-        """Delete those that have expired, are unfinished, or whose host was removed. Raises `StoreError`."""
+    async def clean(self, main: Store, at: datetime | None) -> None:
+        """Delete those that have expired, are unfinished, or whose host was removed.
+
+        `at` None: the time is in doubt, so none expires. Raises `StoreError`.
+        """
 
         def is_over(archive: Archive, db: Db) -> bool:
-            return archive.expires_at <= at or hosts.was_removed(db, archive.host_id)
+            return (at is not None and archive.expires_at <= at) or hosts.was_removed(db, archive.host_id)
 
         if not self.path.exists():
             return
@@ -153,6 +157,13 @@ class Archives:
             files, size = files + (not entry.is_directory), size + entry.size
         if (files, size) != (chosen.files, chosen.size):
             raise ContentDamaged("not all files were stored")
+
+
+async def _later_clock(session: Session) -> datetime:
+    """An archive that a slow clock has dated would expire as soon as that clock is set."""
+    seconds = (await session.run("date +%s")).stdout.strip()
+    is_time = re.fullmatch(r"[0-9]{1,10}", seconds)
+    return max(now(), datetime.fromtimestamp(int(seconds), UTC)) if is_time else now()
 
 
 def outgrown(paths: Iterable[str], room: int) -> ProfileFailed:

@@ -1,5 +1,8 @@
 """Deletes the saved files that are no longer needed, and looks for damage in the others."""
 
+from collections.abc import Awaitable, Callable
+from datetime import datetime
+
 import trio
 from attrs import frozen
 
@@ -20,6 +23,7 @@ class Upkeep:
     snapshots: SnapshotFiles
     archives: Archives
     change_signal: ChangeSignal
+    clock_doubt: Callable[[], Awaitable[str]]
 
     async def clean(self) -> None:
         """Until cancelled: hourly, and when a host was removed or an operation has ended."""
@@ -27,7 +31,8 @@ class Upkeep:
         while True:
             seen = store.read(_owners)
             await self.snapshots.sweep()
-            await self.archives.clean(store, now())
+            if self.archives.path.exists():
+                await self.archives.clean(store, await confirmed_time(self.clock_doubt))
             with trio.move_on_after(CLEAN_SECONDS):
                 await self._until_one_is_gone(seen)
 
@@ -46,6 +51,12 @@ class Upkeep:
             seen = present
             await changed.wait()
             await trio.sleep(LOOK_SECONDS)
+
+
+async def confirmed_time(clock_doubt: Callable[[], Awaitable[str]]) -> datetime | None:
+    """The time by which things may be deleted, if there is one. The clock can be set while provd asks."""
+    before = now()
+    return None if await clock_doubt() else min(before, now())
 
 
 def _owners(db: Db) -> set[tuple[str, int]]:

@@ -18,6 +18,7 @@ def get(db: Db) -> Schedule | None:
         weekday=Weekday(row["weekday"]),
         week=Week(row["week"]),
         window=Window.parse(row["window"]),
+        timezone=row["timezone"],
         restart_guests=bool(row["restart_guests"]),
         shut_down_guests=bool(row["shut_down_guests"]),
         restart_hosts=bool(row["restart_hosts"]),
@@ -27,7 +28,7 @@ def get(db: Db) -> Schedule | None:
 def put(db: Db, schedule: Schedule, *, skipped: str = "") -> None:
     """`skipped` names a window that is not to be used."""
     db.execute(
-        "INSERT OR REPLACE INTO update_schedule VALUES (1, ?, ?, ?, ?, ?, ?, ?)",
+        "INSERT OR REPLACE INTO update_schedule VALUES (1, ?, ?, ?, ?, ?, ?, ?, ?)",
         (
             schedule.weekday,
             schedule.week,
@@ -36,8 +37,13 @@ def put(db: Db, schedule: Schedule, *, skipped: str = "") -> None:
             schedule.shut_down_guests,
             schedule.restart_hosts,
             skipped,
+            schedule.timezone,
         ),
     )
+
+
+def set_zone(db: Db, name: str) -> None:
+    db.execute("UPDATE update_schedule SET timezone = ? WHERE timezone IS NULL", (name,))
 
 
 def remove(db: Db) -> None:

@@ -11,6 +11,7 @@ from provd.domain.hosts import OperationId
 from provd.domain.text.wording import capitalized
 from provd.store.cluster import schedule as stored
 from provd.store.database import Db, now
+from provd.system.time_zone import zone_named
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import Time, rfc3339
@@ -20,6 +21,8 @@ class SavedScheduleView(TypedDict):
     weekday: Weekday
     week: Week
     window: str
+    timezone: str | None
+    """null: that of provd's machine, which has no name."""
     restart_guests: bool
     shut_down_guests: bool
     restart_hosts: bool
@@ -49,7 +52,9 @@ class ScheduleStatus(TypedDict):
     summary: str
     """For people, like `Every Sunday, 02:00-05:00: no node restarts.`"""
     timezone: str
-    """provd's local time now, like `CET`."""
+    """What the time of the schedule is called now, like `CET`."""
+    zone: str | None
+    """Its time zone, or the default for a new schedule, like `Europe/Vienna`."""
     next_run: NextRunView | None
     """null: it is off or suspended."""
     last_run: LastRunView | None
@@ -94,10 +99,12 @@ def blueprint(parts: Parts) -> Blueprint:
 
 def schedule_status(parts: Parts) -> ScheduleStatus:
     def read(db: Db) -> ScheduleStatus:
+        zone = parts.update_scheduler.zone_name(db)
         status: ScheduleStatus = {
             "schedule": None,
             "summary": "Off.",
-            "timezone": now().astimezone().tzname() or "",
+            "timezone": now().astimezone(zone_named(zone)).tzname() or "",
+            "zone": zone,
             "next_run": None,
             "last_run": None,
             "suspended": None,
@@ -113,6 +120,7 @@ def schedule_status(parts: Parts) -> ScheduleStatus:
             "weekday": schedule.weekday,
             "week": schedule.week,
             "window": str(schedule.window),
+            "timezone": schedule.timezone,
             "restart_guests": schedule.restart_guests,
             "shut_down_guests": schedule.shut_down_guests,
             "restart_hosts": schedule.restart_hosts,

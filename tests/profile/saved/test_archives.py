@@ -6,6 +6,7 @@ import socket
 import subprocess
 from datetime import timedelta
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 import trio
@@ -20,7 +21,7 @@ from provd.profile.restore.inventory import Selection
 from provd.profile.restore.settings import Settings
 from provd.profile.restore.spool import CHUNK
 from provd.profile.saved import archives as module
-from provd.profile.saved.upkeep import Upkeep
+from provd.profile.saved.upkeep import Upkeep, confirmed_time
 from provd.store import hosts, operations
 from provd.store.database import now, open_store
 from system.test_ssh import eventually
@@ -226,11 +227,33 @@ async def test_each_archive_is_kept_for_30_days_and_then_frees_its_space(member)
     assert (member.archives.of(member.host), member.on_disk() < EMPTY) == ([second], True)
 
 
+@pytest.mark.parametrize(
+    ("weeks", "doubt", "kept"), [((6, 6), "it differs", 1), ((6, 0), "", 1), ((0, 6), "", 1), ((6, 6), "", 0)]
+)
+async def test_only_a_time_that_the_cluster_confirms_ends_an_archive(member, monkeypatch, weeks, doubt, kept):
+    """The clock is ahead by `weeks`, before and after the question."""
+    member.put("a", b"text")
+    await member.take("a")
+    times = (now() + timedelta(weeks=one) for one in weeks)
+    monkeypatch.setattr("provd.profile.saved.upkeep.now", lambda: next(times))
+    await member.archives.clean(member.parts.store, await confirmed_time(AsyncMock(return_value=doubt)))
+    assert len(member.archives.of(member.host)) == kept
+
+
+async def test_an_archive_outlives_the_correction_of_a_slow_clock(member, monkeypatch):
+    monkeypatch.setattr(module, "now", lambda: now() - timedelta(weeks=6))
+    member.put("a", b"text")
+    archive = await member.take("a")
+    await member.archives.clean(member.parts.store, now())
+    assert member.archives.of(member.host) == [archive]
+
+
 async def test_archives_are_deleted_with_their_host(member, nursery):
     parts = member.parts
     member.put("a", b"text")
     await member.take("a")
-    nursery.start_soon(Upkeep(parts.old_system.snapshots, member.archives, parts.change_signal).clean)
+    doubt = AsyncMock(return_value="no node answers")
+    nursery.start_soon(Upkeep(parts.old_system.snapshots, member.archives, parts.change_signal, doubt).clean)
     await trio.testing.wait_all_tasks_blocked()
     await parts.fleet.change(lambda change: hosts.remove(change.db, member.host.id))
     await eventually(lambda: not member.archives.of(member.host))

@@ -1,0 +1,39 @@
+"""The name of this machine's time zone, so that another machine can keep its times."""
+
+import os
+from collections.abc import Iterator
+from contextlib import suppress
+from datetime import UTC, datetime, timedelta, tzinfo
+from pathlib import Path
+from zoneinfo import ZoneInfo, ZoneInfoNotFoundError
+
+from provd.domain.installation.timezones import TIMEZONES
+
+LOCALTIME = Path("/etc/localtime")
+
+
+def zone_named(name: str | None) -> tzinfo | None:
+    """None: this machine's tzdata does not have it."""
+    if name == "UTC":  # In Docker, the host's zone is often mounted over the file of UTC.
+        return UTC
+    with suppress(ZoneInfoNotFoundError):
+        return ZoneInfo(name) if name else None
+    return None
+
+
+def local_zone_name(at: datetime) -> str | None:
+    """A zone that has the local times of the year after `at`. None: no named zone has them."""
+    days = [(at + timedelta(days=number)).astimezone() for number in range(366)]
+    for name in _candidates():
+        zone = zone_named(name) if name in TIMEZONES else None
+        if zone is not None and all(day.astimezone(zone).utcoffset() == day.utcoffset() for day in days):
+            return name
+    return None
+
+
+def _candidates() -> Iterator[str]:
+    """The machine may have a copy of the zone's file, or a name that newer systems have dropped."""
+    for named in (os.environ.get("TZ", "").lstrip(":"), os.path.realpath(LOCALTIME)):
+        yield named.rpartition("zoneinfo/")[2]
+    yield "UTC"
+    yield from sorted(TIMEZONES, key=lambda name: (not name.startswith("Europe/"), name))
