@@ -18,12 +18,10 @@ from provd.absence.replies import NodeView
 from provd.cluster.status.guest_config import GuestConfig, Volume
 from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content, content
+from provd.domain.disks.file_systems import is_shared_without_server
 from provd.domain.disks.recognition import differ
 
 _LOOPBACK = frozenset({"localhost", "127.0.0.1", "::1"})
-_CLUSTER_FILE_SYSTEM = re.compile(
-    r"ocfs2|gfs2|ceph|lustre|beegfs|virtiofs|9p|fuse\.(ceph.*|glusterfs|mfs|moosefs|juicefs|seaweedfs)"
-)
 _FILE_SERVER = re.compile(r"//(?P<smb>[^/]+)/(?P<share>[^/]+).*|(?P<nfs>[^/]+):(?P<export>/.*)")
 _BLOCK_DEVICE = re.compile(r"/dev/(disk/|zvol/|mapper/|(s|v|xv)d[a-z]|nvme|md|dm-|zd\d|mmcblk)")
 
@@ -188,7 +186,7 @@ class Places:
             return self._of_disks(self._device_holders(path)) if is_here else Place()
         above = (str(one) for one in (PurePosixPath(real), *PurePosixPath(real).parents))
         mount = next((view.mounts[one] for one in above if one in view.mounts), None)
-        if real.startswith("/etc/pve/") or (mount is not None and _CLUSTER_FILE_SYSTEM.fullmatch(mount.type)):
+        if real.startswith("/etc/pve/") or (mount is not None and is_shared_without_server(mount.type)):
             return Place(on_node=is_export, is_kept=is_export)
         if mount is not None and (remote := _FILE_SERVER.fullmatch(mount.source)):
             if is_export:

@@ -11,6 +11,7 @@ from attrs import frozen
 from provd.cluster.api.responses import parse, rows
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.guest_config import GuestConfig, Volume
+from provd.domain.disks.file_systems import is_shared
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.ssh import Completed
@@ -58,9 +59,6 @@ printf '%s\\n' "$listed" | grep -F @__replicate_ || :
 
 _ABSENT = files(__package__).joinpath("absent.sh").read_text()
 _DIRECTORY = files(__package__).joinpath("directory.sh").read_text()
-_REMOTE = re.compile(
-    r"type (nfs4?|cifs|smb3|ceph|gfs2|ocfs2|lustre|beegfs|fuse\.(ceph-fuse|glusterfs|mfs))\n"
-)
 
 
 @frozen(kw_only=True)
@@ -159,7 +157,7 @@ async def read_volumes(run: Run, storage: str) -> frozenset[str]:
 
 async def read_directory(run: Run, path: str) -> Directory:
     said = await output_of(run, shell(_DIRECTORY, path))
-    return Directory(_REMOTE.match(said) is not None, said.endswith("\nempty\n"))
+    return Directory(is_shared(said.partition("\n")[0].removeprefix("type ")), said.endswith("\nempty\n"))
 
 
 def needed_paths(guest: StoredGuest) -> Iterator[tuple[str, str]]:

@@ -1,0 +1,24 @@
+"""Which file systems keep their data on other machines, by their type in /proc/mounts."""
+
+import re
+
+_DISTRIBUTED = re.compile(
+    r"ocfs2|gfs2|ceph|lustre|beegfs|fuse\.(ceph.*|glusterfs|mfs|moosefs|juicefs|seaweedfs)"
+)
+_OF_A_SERVER = re.compile(r"nfs4?|cifs|smb3|fuse\.(sshfs|rclone)")
+_OF_THE_HYPERVISOR = re.compile(r"virtiofs|9p")
+
+
+def is_on_network(kind: str) -> bool:
+    """Whether it outlives the physical machine, which the share of a hypervisor does not."""
+    return bool(_DISTRIBUTED.fullmatch(kind) or _OF_A_SERVER.fullmatch(kind))
+
+
+def is_shared(kind: str) -> bool:
+    """Whether other nodes can have the same files."""
+    return is_on_network(kind) or bool(_OF_THE_HYPERVISOR.fullmatch(kind))
+
+
+def is_shared_without_server(kind: str) -> bool:
+    """The server of another shared file system may run on the node itself."""
+    return is_shared(kind) and not _OF_A_SERVER.fullmatch(kind)
