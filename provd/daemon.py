@@ -33,6 +33,7 @@ from provd.store import activity
 from provd.store.background import contained, keep_running, keep_serving
 from provd.store.cluster import rejoins, snapshots
 from provd.store.database import Db, now
+from provd.store.duties.running import run_duties
 from provd.store.reserve import fill_reserve
 from provd.store.retry import until_available
 from provd.store.run_marker import Doubt, RunMarker, runtime_dir
@@ -117,6 +118,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
             network_boot = partial(boot_servers.serve, config, parts.boot, parts.boot_policy)
             await services.start(serving, "network boot", network_boot)
         services.start_soon(running, "the inventory's outbox", partial(deliver_to_inventory, parts, environ))
+        services.start_soon(run_duties, parts.fleet)
         services.start_soon(running, "the cluster watch", parts.cluster_monitor.serve)
         services.start_soon(running, "the watch of the nodes", parts.node_watch.serve)
         services.start_soon(running, "the watch of the pools", parts.node_watch.serve_pools)
