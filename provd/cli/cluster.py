@@ -6,6 +6,7 @@ from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked, raise_if_blocked
 from provd.cli.members.confirmation import losses, print_findings, print_summary, verbose_option
 from provd.cli.members.forecast import restore_option, untested_option
+from provd.cli.onboarding.subscription import subscription_field, subscription_option
 from provd.cli.operations import finish
 from provd.cli.output import (
     complete_host,
@@ -31,6 +32,7 @@ def cluster() -> None:
 @cluster.command()
 @click.argument("name")
 @click.argument("hosts", nargs=-1, required=True, shell_complete=complete_host)
+@subscription_option
 @test_option
 @verbose_option
 @wait_option
@@ -41,6 +43,7 @@ def create(
     client: Client,
     name: str,
     hosts: tuple[str, ...],
+    subscription: bool | None,
     test_minutes: int,
     verbose: bool,
     waits: bool,
@@ -54,6 +57,7 @@ def create(
     ids = [client.host(one)["id"] for one in hosts]
     request = {"name": name, "hosts": ids, "test_minutes": test_minutes}
     checked = check_hosts(client, "/api/cluster/create", request, verbose)
+    request |= subscription_field(subscription, yes)
     print_summary(
         {"Create": ["The first host creates the cluster. The others join it."], **losses(checked["hosts"])}
     )

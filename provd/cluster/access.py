@@ -165,7 +165,13 @@ class ClusterAccess:
     def plan(self, db: Db, name: str, first_host: HostId | None, key: KeyPair | None = None) -> None:
         """`first_host` will create the cluster, and all other hosts join it. None: it exists, with `key`."""
         sealed = self._seal.seal((key or KeyPair.generate(name)).seed, _KEY)
-        created_cluster.put(db, CreatedCluster(name=name, first_host=first_host, sealed_key=sealed))
+        row, former = (
+            CreatedCluster(name=name, first_host=first_host, sealed_key=sealed),
+            created_cluster.get(db),
+        )
+        if former is not None and former.exists and former.name == name:  # It only gets new credentials.
+            row = evolve(row, no_subscription=former.no_subscription)
+        created_cluster.put(db, row)
 
     def set_created(self, db: Db, address: IPAddress | str, fingerprint: str, token: ApiToken) -> None:
         row = created_cluster.get(db)

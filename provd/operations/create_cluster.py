@@ -42,6 +42,8 @@ class ClusterRequest:
     """The first one creates the cluster."""
     test_minutes: int = 0
     """As for a rebuild."""
+    subscription: bool = False
+    """Keep the enterprise repository. Otherwise new nodes get no-subscription. A profile takes precedence."""
 
 
 @frozen(kw_only=True, eq=False)
@@ -78,6 +80,7 @@ class ClusterCreator:
         def plan(change: Change) -> None:
             self._check_no_cluster()
             self.access.plan(change.db, request.name, first)
+            created_cluster.set_subscription(change.db, request.subscription)
             message = f"{by} creates the cluster {request.name}"
             change.note(NewActivity(event=Event.CLUSTER_PLANNED, message=message, host_id=first))
 

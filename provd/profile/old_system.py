@@ -1,6 +1,6 @@
 """Reads the system that a rebuild erases, from the running member or from its snapshot."""
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
@@ -10,6 +10,7 @@ from provd.domain.cluster.snapshot import Snapshot
 from provd.domain.errors import ContentDamaged, StoreError, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.installation.disk_options import DEFAULT_LVM
+from provd.domain.installation.profile import Repositories
 from provd.domain.installation.restore import Restore
 from provd.domain.text.secrets import Secret
 from provd.profile.apply import HostProfiles
@@ -22,6 +23,7 @@ from provd.profile.restore.save import Detail, read_settings
 from provd.profile.restore.settings import Settings
 from provd.profile.saved.archives import Archives
 from provd.profile.saved.snapshots import SnapshotFiles
+from provd.store.cluster import created_cluster
 from provd.store.database import Store
 
 
@@ -84,4 +86,13 @@ class OldSystem:
             configured.add("etc/modprobe.d/zfs.conf")
         if host.layout is not None and (server_type is None or server_type.lvm == DEFAULT_LVM):
             root_size = host.layout.lvm.maxroot
-        return Plan(old, restore, self.profiles.of(host), frozenset(configured), root_size, archive_room)
+        plan = Plan(old, restore, self.profiles.of(host), frozenset(configured), root_size, archive_room)
+        if plan.is_clean and self.needs_free_repository(host):
+            return evolve(plan, profile=evolve(plan.profile, repositories=Repositories.NO_SUBSCRIPTION))
+        return plan
+
+    def needs_free_repository(self, host: Host) -> bool:
+        """For a member that restores nothing: its cluster has no subscription, and its profile is silent."""
+        cluster, profile = self.store.read_cached(created_cluster.get), self.profiles.of(host)
+        is_named = profile.repositories or profile.subscription_key
+        return cluster is not None and cluster.no_subscription and not is_named

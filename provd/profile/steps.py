@@ -61,6 +61,15 @@ def ceph_step(profile: Profile, old: CephServices) -> Step:
     )
 
 
+def free_repository_step() -> Step:
+    """It downloads nothing, so a cluster can be created without the internet."""
+    return Step(
+        title="package repositories",
+        take=lambda run: run_script(run, scripts.SOURCES + 'echo "$1"\n', Repositories.NO_SUBSCRIPTION),
+        advice="In Proxmox VE, select the node, then Updates → Repositories, and add No-Subscription",
+    )
+
+
 def script_step(path: Path) -> Step:
     return Step(
         title="script",

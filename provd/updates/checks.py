@@ -5,7 +5,7 @@ from collections import Counter
 from collections.abc import Iterator
 
 from provd.domain.checks import Check, impossible, ok, unknown, warning
-from provd.domain.cluster.updates import Updates
+from provd.domain.cluster.updates import Obstacle, Updates
 from provd.domain.text.wording import listed, size
 
 ESSENTIAL = ("proxmox-ve", "pve-manager", "pve-cluster")
@@ -40,12 +40,30 @@ def check_updates(name: str, found: Updates) -> list[Check]:
     return [*checks, _space(name, found)] if found.packages else checks
 
 
+def check_obstacle(name: str, found: Updates) -> Check:
+    """For a member that has one."""
+    if found.obstacle is Obstacle.NO_REPOSITORY:
+        return _no_repository(name)
+    return next(_plan(name, found)) if found.obstacle is Obstacle.APT else _repositories(name, found)
+
+
+def _no_repository(name: str) -> Check:
+    return warning(
+        "repositories",
+        f"{name} has no repository of Proxmox VE, so it only gets other updates.",
+        advice=f"Add one. {REPOSITORIES}",
+    )
+
+
 def _repositories(name: str, found: Updates) -> Check:
     if errors := "; ".join(found.repository_errors):
-        subscription = "enterprise.proxmox.com" in errors
-        cause = "The enterprise repository needs a subscription. " if subscription else ""
-        advice = f"{cause}Correct or disable it. {REPOSITORIES}"
-        if any(map(_NO_NETWORK.search, found.repository_errors)):
+        advice = f"Correct or disable it. {REPOSITORIES}"
+        if found.obstacle is Obstacle.SUBSCRIPTION:
+            advice = (
+                "The enterprise repository needs a subscription. Enter its key, or disable each enterprise "
+                f"repository and add No-Subscription. {REPOSITORIES}"
+            )
+        elif any(map(_NO_NETWORK.search, found.repository_errors)):
             advice = (
                 f"Check the name server and the gateway of {name}. If one is a guest, start or restore that "
                 f"first. If both work, correct the address of the repository. {REPOSITORIES}"
@@ -66,11 +84,7 @@ def _repositories(name: str, found: Updates) -> Check:
             advice=f"Change it to {found.codename}, or its packages get no suitable updates. {REPOSITORIES}",
         )
     if not found.has_pve_repository:
-        return warning(
-            "repositories",
-            f"{name} has no repository of Proxmox VE, so it only gets other updates.",
-            advice=f"Add one. {REPOSITORIES}",
-        )
+        return _no_repository(name)
     return ok("repositories", f"All repositories of {name} answer.")
 
 

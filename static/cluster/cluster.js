@@ -21,8 +21,10 @@ async function check(path, form, fields, next) {
   };
 }
 
-wireForm("create-form", ({ name, test_minutes: minutes }) =>
-  check("/api/cluster/create", "create-form", { name, test_minutes: Number(minutes) }, () => location.assign("/")));
+wireForm("create-form", ({ name, subscription, test_minutes: minutes }) => {
+  const fields = { name, subscription: Boolean(subscription), test_minutes: Number(minutes) };
+  return check("/api/cluster/create", "create-form", fields, () => location.assign("/"));
+});
 wireForm("renew-form", ({ window, restore, restart_guests }) => {
   const accepted = [...byId("checked").querySelectorAll("[name=accept_untested]:checked")].map(({ value }) => value);
   const fields = { window, restore, restart_guests: Boolean(restart_guests), accept_untested: accepted };

@@ -27,6 +27,7 @@ function request() {
     raid: system().raid || undefined,
     disks: disks(":checked").map((disk) => disk.value),
     new_cluster: value("new_cluster") || undefined,
+    subscription: Boolean(value("new_cluster") && value("subscription")) || undefined,
     accept_untested: new FormData(form).getAll("accept_untested"),
   };
 }
@@ -54,8 +55,8 @@ function showGesture() {
   setText(byId("add-erases").querySelector("code"), name);
 }
 
-// The name of a new cluster changes no warning.
-const subject = (wanted) => JSON.stringify({ ...wanted, new_cluster: undefined });
+// The choices for a new cluster change no warning.
+const subject = (wanted) => JSON.stringify({ ...wanted, new_cluster: undefined, subscription: undefined });
 
 function showWarnings({ checks = [], untested = [] }) {
   byId("add-warnings").replaceChildren(...checks.map(({ message, advice }) => {

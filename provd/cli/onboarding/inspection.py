@@ -7,6 +7,7 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked, WrongUse
 from provd.cli.members.forecast import untested_option
+from provd.cli.onboarding.subscription import subscription_field, subscription_option
 from provd.cli.operations import finish
 from provd.cli.output import (
     confirm,
@@ -100,6 +101,7 @@ def _discovered(client: Client, text: str) -> Mac | None:
 @click.option("--gateway", metavar="IP")
 @click.option("--dns", metavar="IP")
 @click.option("--new-cluster", metavar="NAME", help="Create a cluster with this host.")
+@subscription_option
 @untested_option
 @click.option("--force", is_flag=True, help="Start although a check blocks it.")
 @wait_option
@@ -117,6 +119,7 @@ def install(
     gateway: str | None,
     dns: str | None,
     new_cluster: str | None,
+    subscription: bool | None,
     accept_untested: tuple[str, ...],
     force: bool,
     waits: bool,
@@ -140,6 +143,10 @@ def install(
         "address": {**(found["address"] or {}), **given} or None,
         "new_cluster": new_cluster,
     }
+    if new_cluster:
+        request |= subscription_field(subscription, yes)
+    elif subscription is not None:
+        raise WrongUse("--subscription and --no-subscription need --new-cluster.")
     if accept_untested:  # An older daemon refuses the field.
         request["accept_untested"] = list(accept_untested)
     if force:

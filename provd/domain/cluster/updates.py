@@ -1,7 +1,8 @@
 """What apt would change on a member, and whether the member needs a restart."""
 
 import re
-from datetime import datetime
+from datetime import datetime, timedelta
+from enum import StrEnum
 
 from attrs import frozen
 
@@ -10,6 +11,18 @@ from provd.domain.cluster.versions import is_older
 
 _KERNEL = re.compile(r"(?:proxmox-kernel|pve-kernel|linux-image)-(\d+\.\d+\.\d+.*?)(?:-signed|-unsigned)?")
 _ACTIVE_AFTER_RESTART = ("intel-microcode", "amd64-microcode", "dbus", "dbus-daemon")
+_UNAUTHORIZED = re.compile(r"//enterprise\.proxmox\.com/\S* +40[13]\b")
+_LONGEST_STEP = timedelta(hours=12)
+"""Of a longer time between two reports, provd has seen nothing: it was off, or its clock has jumped."""
+
+
+class Obstacle(StrEnum):
+    """Why a member cannot get all updates."""
+
+    SUBSCRIPTION = "subscription"
+    REPOSITORY = "repository"
+    APT = "apt"
+    NO_REPOSITORY = "no_repository"
 
 
 @frozen
@@ -95,10 +108,19 @@ class Updates:
     """It runs services of Ceph."""
 
     @property
+    def obstacle(self) -> Obstacle | None:
+        if any(map(_UNAUTHORIZED.search, self.repository_errors)):
+            return Obstacle.SUBSCRIPTION
+        if self.repository_errors:
+            return Obstacle.REPOSITORY
+        if self.apt_errors:
+            return Obstacle.APT
+        return None if self.has_pve_repository else Obstacle.NO_REPOSITORY
+
+    @property
     def count(self) -> int | None:
         """Of the packages. None: there seem to be none, but apt could not look everywhere."""
-        is_blind = self.apt_errors or self.repository_errors or not self.has_pve_repository
-        return len(self.packages) or (None if is_blind else 0)
+        return len(self.packages) or (None if self.obstacle else 0)
 
     @property
     def restart_due(self) -> str:
@@ -139,6 +161,20 @@ class UpdateReport:
     at: datetime
     updates: Updates | str
     """Or why it did not answer."""
+    hindered_for: timedelta | None = None
+    """For how long its answers have shown an obstacle. The store sets it."""
+
+    @property
+    def is_hindered(self) -> bool:
+        return self.hindered_for is not None
+
+    def hindered_after(self, last: "UpdateReport | None") -> timedelta | None:
+        """A member that does not answer neither begins nor ends that time."""
+        if isinstance(self.updates, Updates) and self.updates.obstacle is None:
+            return None
+        if last is None or last.hindered_for is None:
+            return timedelta() if isinstance(self.updates, Updates) else None
+        return last.hindered_for + min(abs(self.at - last.at), _LONGEST_STEP)
 
 
 @frozen(kw_only=True)

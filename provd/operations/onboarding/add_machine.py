@@ -57,6 +57,8 @@ class InstallRequest:
     """Default: the installer keeps its DHCP lease."""
     new_cluster: str | None = None
     """The name of a cluster that the host creates, if provd has none."""
+    subscription: bool = False
+    """The new cluster keeps the enterprise repository. Otherwise its nodes get no-subscription."""
     force: str | None = None
     """The new name, typed to continue although a check blocks the rebuild. Not for a new cluster."""
     accept_untested: tuple[Untested, ...] = ()
@@ -145,6 +147,10 @@ class MachineAdder:
                 parse_cluster_name(request.new_cluster)
             except Invalid as exc:
                 raise Invalid(str(exc), "new_cluster") from exc
+        elif request.subscription:
+            raise Invalid(
+                "is only for a new cluster: set `repositories` in the profile instead", "subscription"
+            )
         # A rebuild under the name of a member would remove that member, so the list must be current.
         lookup = await self.rebuilds.preflight.look_up(self.fleet.host(host_id), None)
         if lookup.node(request.hostname) is not None:
@@ -154,9 +160,10 @@ class MachineAdder:
             if request.new_cluster is None:
                 wanted = RebuildRequest(force=request.force, accept_untested=request.accept_untested)
                 return await self.rebuilds.start(host_id, wanted, by)
-            return (await self.creator.start(ClusterRequest(name=request.new_cluster, hosts=(host_id,)), by))[
-                0
-            ]
+            new = ClusterRequest(
+                name=request.new_cluster, hosts=(host_id,), subscription=request.subscription
+            )
+            return (await self.creator.start(new, by))[0]
         except ProvdError:
             with trio.move_on_after(WRITE_SECONDS, shield=True):
                 await self.fleet.change(lambda change: _restore(change, host, identity))

@@ -9,6 +9,7 @@ from provd.cluster.replace.remains import output_of
 from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, DeadlinePassed, ProfileFailed
+from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import State
 from provd.installer import first_boot
 from provd.operations.steps.context import Context
@@ -76,9 +77,19 @@ async def _data_disks(context: Context) -> str:
     return await take_steps(context, context.run, [profile_steps.data_disks_step(plan)])
 
 
+def _needs_free_repository(context: Context) -> bool:
+    """A running or restored system keeps its repositories, because the owner may have subscribed since."""
+    services, host, snapshot = context.services, context.host, context.snapshot
+    restores = snapshot is not None and snapshot.has_archive and snapshot.facts.restore is not Restore.CLEAN
+    is_new_member = context.has_temporary_key and services.access.joins(host) and not restores
+    return is_new_member and services.old_system.needs_free_repository(host)
+
+
 async def _profile(state: State, context: Context) -> str:
     profile = context.services.profiles.of(context.host)
     steps = list(profile_steps.steps_of(profile))
+    if state is State.FIRST_BOOT and _needs_free_repository(context):
+        steps.insert(0, profile_steps.free_repository_step())
     if profile.script:
         steps.append(profile_steps.script_step(context.services.profiles.scripts / profile.script))
     return await take_steps(context, context.run, [step for step in steps if step.state is state])

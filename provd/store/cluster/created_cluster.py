@@ -1,6 +1,6 @@
 """The cluster that provd has created or connected, or is about to create. There is at most one."""
 
-from attrs import frozen
+from attrs import field, frozen
 
 from provd.domain.hosts import HostId
 from provd.store.database import Db
@@ -18,6 +18,8 @@ class CreatedCluster:
     address: str | None = None
     fingerprint: str | None = None
     """SHA-256 of the first member's API certificate."""
+    no_subscription: bool = field(default=False, converter=bool)
+    """Its owner has none, so new nodes need the repository no-subscription."""
 
     @property
     def exists(self) -> bool:
@@ -33,8 +35,9 @@ def put(db: Db, cluster: CreatedCluster) -> None:
     """Replaces the former one."""
     db.execute("DELETE FROM created_cluster")
     db.execute(
-        """INSERT INTO created_cluster (name, first_host, sealed_key, sealed_token, address, fingerprint)
-           VALUES (?, ?, ?, ?, ?, ?)""",
+        """INSERT INTO created_cluster
+                  (name, first_host, sealed_key, sealed_token, address, fingerprint, no_subscription)
+           VALUES (?, ?, ?, ?, ?, ?, ?)""",
         (
             cluster.name,
             cluster.first_host,
@@ -42,8 +45,13 @@ def put(db: Db, cluster: CreatedCluster) -> None:
             cluster.sealed_token,
             cluster.address,
             cluster.fingerprint,
+            cluster.no_subscription,
         ),
     )
+
+
+def set_subscription(db: Db, has_one: bool) -> None:
+    db.execute("UPDATE created_cluster SET no_subscription = ?", (not has_one,))
 
 
 def finish(db: Db, host_id: HostId) -> None:

@@ -1,6 +1,7 @@
 """The pending updates of members, and how far each update has come."""
 
 import json
+from datetime import timedelta
 
 from attrs import asdict, frozen
 from cattrs import structure
@@ -38,18 +39,26 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
     ).fetchone()
     if row is None:
         return None
-    found = json.loads(row["report"])
+    found, seconds = json.loads(row["report"]), row["hindered_seconds"]
     return UpdateReport(
-        at=moment(row["asked_at"]), updates=found if isinstance(found, str) else structure(found, Updates)
+        at=moment(row["asked_at"]),
+        updates=found if isinstance(found, str) else structure(found, Updates),
+        hindered_for=timedelta(seconds=seconds) if seconds is not None else None,
     )
 
 
 def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
     """No-op if the host was removed meanwhile."""
     found = report.updates if isinstance(report.updates, str) else asdict(report.updates)
+    hindered = report.hindered_after(report_of(db, host_id))
     db.execute(
-        "INSERT OR REPLACE INTO pending_updates SELECT id, ?, ? FROM hosts WHERE id = ?",
-        (timestamp(report.at), json.dumps(found), host_id),
+        "INSERT OR REPLACE INTO pending_updates SELECT id, ?, ?, ? FROM hosts WHERE id = ?",
+        (
+            timestamp(report.at),
+            json.dumps(found),
+            hindered.total_seconds() if hindered is not None else None,
+            host_id,
+        ),
     )
 
 

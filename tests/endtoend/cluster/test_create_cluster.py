@@ -20,7 +20,8 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
     """The first host creates it, and the others join. This continues after provd was killed."""
     await bare.start()
     machines = [bare.machine(number) for number in (1, 2, 3)]
-    hosts = [await bare.register(machine) for machine in machines]
+    hosts = [await bare.register(machine) for machine in machines[:2]]
+    hosts.append(await bare.register(machines[2], options={"profile": {"repositories": "enterprise"}}))
     request = {"name": "homelab", "hosts": [host["id"] for host in hosts]}
     checked = await bare.call("POST", "/api/cluster/create?dry_run=true", request)
     assert [host["verdict"] for host in checked["hosts"]] == ["warning"] * 3  # their disks are unknown
@@ -36,6 +37,9 @@ async def test_bare_machines_become_a_cluster(bare: World) -> None:
     assert bare.member_states() == {"nuc1": True, "nuc2": True, "nuc3": True}
     assert bare.cluster.read().name == "homelab"
     assert Event.CLUSTER_CREATED in await bare.events(first)
+    sources = [machine.root / "etc/apt/sources.list.d" for machine in machines]
+    assert [(one / "provd-no-subscription.sources").exists() for one in sources] == [True, True, False]
+    assert "Enabled: no" in (sources[0] / "pve-enterprise.sources").read_text()
 
     # provd's own key and token are sufficient for everything that follows.
     cluster = await bare.call("POST", "/api/cluster")

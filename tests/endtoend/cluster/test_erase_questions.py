@@ -55,7 +55,9 @@ async def test_a_new_cluster_needs_its_name_or_yes(world):
     await world.start()
     await world.register(world.machine(1))
     command = ("cluster", "create", "home", "nuc1")
-    status, said = await answered(world, "y", *command)
+    status, said = await answered(world, "n\ny", *command)
+    assert "Do you have a Proxmox subscription?" in said
     assert (status, "of nuc1. Create the cluster home? To erase, type home" in said) == (130, True)
     assert world.rows("SELECT * FROM operations") == []
-    assert (await provd(*command, "--yes", config=world.lab.configuration)).status == 0
+    assert (await provd(*command, "--subscription", "--yes", config=world.lab.configuration)).status == 0
+    assert world.rows("SELECT no_subscription FROM created_cluster") == [(0,)]

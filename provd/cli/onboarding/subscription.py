@@ -1,0 +1,21 @@
+"""The question about the subscription of a new cluster."""
+
+import sys
+
+import click
+
+from provd.cli.client import Json
+
+subscription_option = click.option(
+    "--subscription/--no-subscription",
+    default=None,
+    help="Whether the new cluster keeps the enterprise repository. Default: ask; with --yes, no.",
+)
+
+
+def subscription_field(given: bool | None, yes: bool) -> Json:
+    """It is left out for the default, because an older daemon refuses it."""
+    if given is None and not yes and sys.stdin.isatty():
+        question = "Do you have a Proxmox subscription? If not, the nodes get the repository no-subscription."
+        given = click.confirm(question, err=True)
+    return {"subscription": True} if given else {}
