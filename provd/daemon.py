@@ -126,12 +126,9 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         services.start_soon(running, "the notifications", parts.notifier.serve)
         member_hardware = MemberHardware(parts.fleet, parts.cluster_connection)
         services.start_soon(running, "the hardware check", member_hardware.serve)
-        if config.proxmox.snapshots:
-            services.start_soon(running, "the daily saving of settings", parts.snapshots.serve)
         services.start_soon(running, "the copies of provd", parts.recovery.copies.serve)
         services.start_soon(running, "the lock-out of the former provd", parts.recovery.handover.serve)
         services.start_soon(running, "the check for a takeover", parts.recovery.copies.lockout.serve)
-        services.start_soon(running, "the check for updates", parts.pending_updates.serve)
         services.start_soon(running, "the schedule of updates", parts.update_scheduler.serve)
         services.start_soon(running, "the clean-up of test machines", parts.selftest_machines.serve)
         announce = partial(pending_updates.serve, parts.fleet, parts.pending_updates.members)

@@ -360,7 +360,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     operations=operations,
                 ),
                 snapshots=RegularSnapshots(
-                    fleet=fleet, access=access, monitor=monitor, old_system=old_system
+                    fleet=fleet, access=access, old_system=old_system, is_on=config.proxmox.snapshots
                 ),
                 wipe_starter=WipeStarter(
                     fleet=fleet,

@@ -34,6 +34,8 @@ class Duty:
     """provd cannot work without it."""
     of_nodes: bool = False
     """Its subjects are the names of nodes, in lower case."""
+    can_accept: bool = False
+    """The owner may decide to do without it."""
     covered_by: tuple[str, ...] = ()
     """The names of concerns that say more about the same gap."""
     event: Event = Event.CONCERN_BEGAN
@@ -85,6 +87,12 @@ class Standing:
     record: Record
     verdict: Verdict
     excuse: str = ""
+
+    @property
+    def gap(self) -> str:
+        done = self.duty.done.format(subject=self.subject)
+        reason = self.record.error.rstrip(".") or "no attempt has finished"
+        return f"provd has not {done} since {self.record.gap_since:%Y-%m-%d %H:%M} UTC: {reason}."
 
 
 def due_in(duty: Duty, record: Record, at: datetime) -> timedelta:

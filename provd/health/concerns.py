@@ -11,7 +11,6 @@ from provd.domain.health import Contact, Reading, Status
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.health.nodes import NodeReport
-from provd.operations.snapshots import FAILURES_UNTIL_NOTICE
 
 REPLACE_DISK = "Replace the failed disk before another one fails."
 
@@ -123,13 +122,6 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
         if has_old_list:
             message = "No node that provd reaches has quorum, so no guest can start on those."
         yield Concern(name="quorum", message=message, action=CHECK_CLUSTER, is_urgent=True)
-    for report in reports:
-        attempt, host = report.saving, report.host
-        is_failing = attempt is not None and attempt.failures >= FAILURES_UNTIL_NOTICE
-        if host and attempt and is_failing and report.health.status is Status.WELL:
-            message = f"provd cannot save the settings of {report.name}: {attempt.error}."
-            action = on_page(host, "Show the saved settings", "saved-settings --take", "#snapshots")
-            yield Concern(name="snapshots", message=message, action=action, host=host)
 
 
 def outdated(reason: str) -> Concern:

@@ -6,7 +6,6 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.absence.away import Away
-from provd.domain.cluster.snapshot import Attempt
 from provd.domain.cluster.updates import Updates
 from provd.domain.health import Contact, Health, NodeState, Reading, health_of
 from provd.domain.hosts import Host
@@ -32,7 +31,6 @@ class NodeReport:
     """Now, or after those updates."""
     saved_at: datetime | None = None
     """When its saved settings were last known to be current."""
-    saving: Attempt | None = None
 
 
 def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState, Host | None]]:
@@ -76,7 +74,7 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
     name, health = state.name, health_of(state)
     if host is None:
         return NodeReport(name=name, host=None, reading=state.reading, health=health)
-    last, attempt = updates.report_of(db, host.id), snapshots.last_attempt(db, host.id)
+    last = updates.report_of(db, host.id)
     pending = last.updates if last is not None and isinstance(last.updates, Updates) else None
     readable = [at for at, one in snapshots.dated_history(db, host.id) if not one.damaged]
     return NodeReport(
@@ -87,5 +85,4 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
         pending_updates=pending.count if pending is not None else None,
         needs_restart=pending is not None and bool(pending.restart_expected),
         saved_at=max(readable, default=None),
-        saving=attempt,
     )

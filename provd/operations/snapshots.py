@@ -1,8 +1,7 @@
 """Takes a snapshot of each member daily and after each operation, for the day on which it dies."""
 
 from collections.abc import Collection, Sequence
-from contextlib import suppress
-from datetime import datetime, timedelta
+from datetime import datetime
 from functools import partial
 
 import trio
@@ -10,14 +9,13 @@ from attrs import evolve, frozen
 
 from provd.cluster.access import ClusterAccess
 from provd.cluster.status.machine import describe_command, parse_machine
-from provd.cluster.status.monitor import ClusterMonitor
 from provd.cluster.status.risks import parse_risks, risks_command
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.cluster.snapshot import Attempt, Membership, NodeFacts, Snapshot
+from provd.domain.cluster.snapshot import SAVING, Membership, NodeFacts, Snapshot
+from provd.domain.duties import Record
 from provd.domain.errors import (
     ClusterFailed,
     Conflict,
-    NotFound,
     OutsideFailed,
     ProfileFailed,
     StoreError,
@@ -25,7 +23,6 @@ from provd.domain.errors import (
 )
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.restore import Restore
-from provd.domain.lifecycle import State
 from provd.preflight.address import address_of
 from provd.profile.cluster_files.save import (
     cluster_changes,
@@ -41,53 +38,38 @@ from provd.profile.restore.forecast import shown
 from provd.profile.restore.save import READ_SECONDS, read_settings
 from provd.profile.restore.settings import Settings
 from provd.store import hosts, leftovers, operations
-from provd.store.cluster import snapshots
+from provd.store.cluster import node_readings, snapshots
 from provd.store.database import Db, now
+from provd.store.duties.excuses import member_excuse
+from provd.store.duties.roster import Assignment
 from provd.store.host_changes import Change, Fleet
-
-LOOK_SECONDS = 60.0
-EVERY = timedelta(days=1)
-RETRY = timedelta(hours=1)
-FAILURES_UNTIL_NOTICE = 3
-
-
-def is_due(attempt: Attempt | None, last_operation: datetime | None, at: datetime) -> bool:
-    """`last_operation` is when the host's last operation ended."""
-    if attempt is None or (last_operation is not None and attempt.tried_at < last_operation <= at):
-        return True
-    # An attempt in the future means that the clock was set back.
-    return not timedelta() <= at - attempt.tried_at < (RETRY if attempt.failures else EVERY)
 
 
 @frozen(kw_only=True, eq=False)
 class RegularSnapshots:
     fleet: Fleet
     access: ClusterAccess
-    monitor: ClusterMonitor
     old_system: OldSystem
+    is_on: bool = True
 
-    async def serve(self) -> None:
-        """Take the snapshots that are due, until cancelled."""
-        while True:
-            await trio.sleep(LOOK_SECONDS)
-            await self.look()
-
-    async def look(self) -> None:
-        """One host at a time, to spare memory and disk."""
-        for host in self.fleet.store.read(hosts.everyone):
-            with suppress(Conflict, NotFound):  # An operation has started, or the host was removed.
-                if self.fleet.store.read(partial(self._is_due, host)):
-                    await self.take(host.id)
+    def __attrs_post_init__(self) -> None:
+        # One host at a time, to spare memory and disk.
+        self.fleet.duties.add(
+            Assignment(
+                SAVING,
+                lambda name: self._save(self._host(name)),
+                self._subjects,
+                self._excuse,
+                self._is_wanted,
+                at_once=1,
+            )
+        )
 
     def obstacle(self, db: Db, host: Host) -> str:
         """Why provd takes no snapshot of the host now. Empty: it does."""
         if not self.access.joins(host, db):
             return f"{host.hostname} is not in a cluster"
-        if busy := operations.busy(db, host):
-            return busy
-        if host.state is State.FAILED or snapshots.pinned(db, host.id) is not None:
-            return f"{host.hostname} is not completely restored. Repair it, or dismiss its unfinished steps"
-        return ""
+        return operations.busy(db, host) or ""
 
     async def take(self, host_id: HostId) -> None:
         """Store a snapshot if it differs from the last one. A failure is recorded as the last attempt.
@@ -95,27 +77,35 @@ class RegularSnapshots:
         Raises `Conflict` if there is an obstacle.
         """
         host, began = self.fleet.host(host_id), now()
-        last_operation = self.fleet.store.read(partial(self._require_idle, host_id))
+        await self.fleet.duties.report(SAVING, host.hostname, error=await self._save(host), began=began)
 
-        def record(change: Change, error: str) -> None:
-            if self._require_idle(host_id, change.db) != last_operation:
+    async def _save(self, host: Host) -> str:
+        """Returns why the host could not be read."""
+        host_id, began, read = host.id, now(), self.fleet.store.read
+        last_operation = read(partial(self._require_idle, host_id))
+        pinned = read(lambda db: snapshots.pinned(db, host_id))
+
+        def require_unchanged(db: Db) -> None:
+            if self._require_idle(host_id, db) != last_operation:
                 raise Conflict(f"an operation has changed {host.hostname} meanwhile")
-            _record_attempt(change, host, began, error)
 
         try:
             with trio.fail_after(READ_SECONDS):
                 system, cluster, facts = await self._read(host)
         except (OutsideFailed, trio.TooSlowError) as exc:
-            await self.fleet.change(partial(record, error=str(exc) or "it did not answer in time"))
-            return
-        await self._note_address(host, system, began)
+            read(require_unchanged)
+            return str(exc) or "it did not answer in time"
+        if pinned is None:
+            await self._note_address(host, system, began)
+        else:
+            facts = evolve(facts, half_restored=True, half_revived=pinned.facts.revival is not None)
         before, found, lost = await self._compare(host_id, system, cluster, facts)
         if not found:
-            await self.fleet.change(partial(record, error=""))
-            return
+            read(require_unchanged)
+            return ""
 
         def write(change: Change) -> None:
-            record(change, "")
+            require_unchanged(change.db)
             new = snapshots.add(change.db, host_id, None, facts, change.at)
             snapshots.set_tree(change.db, new, tree)
             snapshots.set_changes(change.db, new, found)
@@ -132,6 +122,7 @@ class RegularSnapshots:
         await files.sweep()
         if any(one.damaged for one in self.fleet.store.read(lambda db: snapshots.history(db, host_id))):
             await files.verify()  # The new content may have healed them.
+        return ""
 
     async def _note_address(self, host: Host, system: Settings, at: datetime) -> None:
         """An option that the node already has is no wish for another address."""
@@ -144,16 +135,33 @@ class RegularSnapshots:
         if option is not None and host.address_used_at is None and address_of(system, option) == option:
             await self.fleet.store.write(write)
 
-    def _is_due(self, host: Host, db: Db) -> bool:
-        if self.access.credentials.key is None or self.obstacle(db, host):
-            return False
-        attempt = snapshots.last_attempt(db, host.id)
-        # The cluster check reports an offline member. Without any answer, former members count as failing.
-        is_unreachable = self.monitor.last is not None and bool(self.monitor.last.failure)
-        if not (self.monitor.has_online(host.hostname) or (is_unreachable and attempt is not None)):
-            return False
-        ended = [one.finished_at for one in operations.latest(db, 1, host_id=host.id)]
-        return is_due(attempt, next(iter(ended), None), now())
+    def _host(self, name: str) -> Host:
+        return self.fleet.store.read_cached(_by_name)[name]
+
+    def _subjects(self) -> list[str]:
+        """A former member stays, because its last success tells how current its saved settings are."""
+        listed = self.fleet.store.read_cached(node_readings.everyone)
+        return [
+            name
+            for name in self.fleet.store.read_cached(_by_name)
+            if name in listed or self.fleet.duties.record(SAVING, name) is not None
+        ]
+
+    def _excuse(self, name: str) -> str:
+        record = self.fleet.duties.record(SAVING, name)
+        if not self.is_on:
+            return "proxmox.snapshots is off"
+        if not self.access.joins(self._host(name)):
+            return "it is not in a cluster"
+        if self.access.credentials.key is None and not (record and record.succeeded_at):
+            return "provd was given no SSH key"
+        return member_excuse(self.fleet.store, name)
+
+    def _is_wanted(self, name: str, record: Record) -> bool:
+        ended, lacks_whole = self.fleet.store.read_cached(_occasions, self._host(name).id)
+        if ended is not None and record.tried_at is not None and record.tried_at < ended <= now():
+            return True
+        return lacks_whole and not record.failures
 
     def _require_idle(self, host_id: HostId, db: Db) -> list[int]:
         """Returns the ID of its last operation, if there is one."""
@@ -193,8 +201,9 @@ class RegularSnapshots:
     ) -> tuple[Snapshot | None, list[str], list[str]]:
         """The newest readable regular snapshot, the changes since then, and the lost essential files."""
         history = self.fleet.store.read(lambda db: snapshots.history(db, host_id))
+        regular = [one for one in history if one.is_regular]
         unread: list[str] = []
-        for last in (one for one in history if one.is_regular):
+        for last in (one for one in regular if facts.half_restored or not one.facts.half_restored):
             try:
                 stored = await self.old_system.snapshots.open(last)
             except StoreUnavailable:
@@ -205,6 +214,10 @@ class RegularSnapshots:
             before = own_part(stored)
             found = await trio.to_thread.run_sync(changes, before, last.facts, system, facts)
             found += cluster_changes(cluster_part(stored), cluster)
+            if facts.half_restored:  # What it lacks is an unfinished step, and no new loss.
+                return last, unread + found, []
+            if regular[0].facts.half_restored:
+                found.append("no restoring step is unfinished any more")
             if any(one.id > last.id and one.facts.restore is Restore.CLEAN for one in history):
                 return last, unread + found, []  # The operator has chosen that loss.
             return last, unread + found, await trio.to_thread.run_sync(lost_essentials, before, system)
@@ -219,18 +232,12 @@ def _loss(host: Host, lost: Sequence[str], before: Snapshot) -> NewActivity:
     return NewActivity(event=Event.SNAPSHOT_LOST_FILES, message=message, level=Level.WARNING, host_id=host.id)
 
 
-def _record_attempt(change: Change, host: Host, at: datetime, error: str) -> None:
-    before = snapshots.last_attempt(change.db, host.id) or Attempt(tried_at=at)
-    attempt = Attempt(tried_at=at, succeeded_at=at)
-    if error:
-        attempt = evolve(before, tried_at=at, failures=before.failures + 1, error=error)
-    snapshots.set_attempt(change.db, host.id, attempt)
-    if attempt.failures == FAILURES_UNTIL_NOTICE:
-        last = f"are from {before.succeeded_at:%Y-%m-%d}" if before.succeeded_at else "are missing"
-        message = (
-            f"the last {attempt.failures} attempts to save the settings of {host.hostname} have failed, so "
-            f"those for a replacement {last}: {error}"
-        )
-        change.note(
-            NewActivity(event=Event.SNAPSHOT_FAILS, message=message, level=Level.WARNING, host_id=host.id)
-        )
+def _by_name(db: Db) -> dict[str, Host]:
+    return {host.hostname: host for host in hosts.everyone(db)}
+
+
+def _occasions(db: Db, host_id: HostId) -> tuple[datetime | None, bool]:
+    """When the host's last operation ended, and whether it is whole, but was not yet saved like that."""
+    ended = next((one.finished_at for one in operations.latest(db, 1, host_id=host_id)), None)
+    newest = next((one for one in snapshots.history(db, host_id) if one.is_regular), None)
+    return ended, newest is None or (newest.facts.half_restored and snapshots.pinned(db, host_id) is None)

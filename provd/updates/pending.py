@@ -3,6 +3,7 @@
 from collections.abc import Iterable
 from contextlib import suppress
 from datetime import timedelta
+from functools import partial
 
 import trio
 from attrs import evolve, field, frozen
@@ -11,12 +12,15 @@ from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
 from provd.domain.checks import Check
 from provd.domain.cluster.updates import UpdateReport, Updates
+from provd.domain.duties import Duty, Record
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.text.wording import duration
 from provd.store import hosts, operations
 from provd.store.cluster import updates
 from provd.store.database import Db, now
+from provd.store.duties.excuses import member_excuse
+from provd.store.duties.roster import Assignment
 from provd.store.host_changes import Fleet
 from provd.updates import commands, download
 from provd.updates.failed_kernels import check_kernel
@@ -26,10 +30,23 @@ READ_SECONDS = 240.0
 """apt needs two minutes to give up a repository that does not answer."""
 LOOK_SECONDS = 120.0
 """Pause between two searches for members that are due."""
-AGAIN = timedelta(hours=6)
 AGAIN_AFTER_FAILURE = timedelta(minutes=30)
 AT_ONCE = 4
 BEGIN_SECONDS = 20.0
+
+UPDATES = Duty(
+    name="updates",
+    done="learned which updates {subject} needs",
+    every=timedelta(hours=6),
+    retry=timedelta(hours=6),  # This spares a failing repository. A silent member is asked sooner.
+    overdue_after=timedelta(days=2),
+    of_nodes=True,
+    covered_by=("no_updates",),
+    advice="Make sure that provd can log in, and that `apt-get update` works there.",
+    label="Check for updates",
+    command="provd cluster updates --refresh",
+    href="/cluster",
+)
 
 
 @frozen(eq=False)
@@ -38,6 +55,20 @@ class PendingUpdates:
     admin: ClusterAdmin
     connection: ClusterConnection
     _limit: trio.CapacityLimiter = field(init=False, factory=lambda: trio.CapacityLimiter(AT_ONCE))
+
+    def __attrs_post_init__(self) -> None:
+        excuse = partial(member_excuse, self.fleet.store)
+        self.fleet.duties.add(
+            Assignment(
+                UPDATES,
+                self._check,
+                self._subjects,
+                excuse,
+                self._is_wanted,
+                pause=LOOK_SECONDS,
+                at_once=AT_ONCE,
+            )
+        )
 
     def members(self) -> list[Host]:
         """The hosts that the cluster listed last time, by name."""
@@ -53,6 +84,12 @@ class PendingUpdates:
 
     async def ask(self, host: Host, *, refresh: bool = True) -> Updates | str:
         """Returns the reason if the member does not answer. `refresh`: download the package lists first."""
+        found = await self._ask(host, refresh=refresh)
+        if refresh:
+            await self.fleet.duties.report(UPDATES, host.hostname, error=_error(found))
+        return found
+
+    async def _ask(self, host: Host, *, refresh: bool) -> Updates | str:
         found: Updates | str = f"no response within {duration(READ_SECONDS)}"
         with trio.move_on_after(READ_SECONDS):
             try:
@@ -94,15 +131,22 @@ class PendingUpdates:
             for host in chosen:
                 nursery.start_soon(begin, host)
 
-    async def serve(self) -> None:
-        """Ask each member regularly, until cancelled."""
-        while True:
-            await trio.sleep(LOOK_SECONDS)
-            if self.admin.key is not None:
-                await self.ask_all(host for host in self.members() if _is_due(self.last(host)))
+    def _subjects(self) -> dict[str, Host]:
+        return {host.hostname: host for host in self.members()} if self.admin.key is not None else {}
+
+    async def _check(self, name: str) -> str:
+        return _error(await self._ask(self._subjects()[name], refresh=True))
+
+    def _is_wanted(self, name: str, record: Record) -> bool:
+        """The member was installed since its last answer, or it has given none."""
+        if (last := self.fleet.store.read_cached(_reports)[name]) is None:
+            return not record.failures
+        return isinstance(last.updates, str) and abs(now() - last.at) >= AGAIN_AFTER_FAILURE
 
 
-def _is_due(last: UpdateReport | None) -> bool:
-    if last is None:
-        return True
-    return abs(now() - last.at) >= (AGAIN if isinstance(last.updates, Updates) else AGAIN_AFTER_FAILURE)
+def _reports(db: Db) -> dict[str, UpdateReport | None]:
+    return {host.hostname: updates.report_of(db, host.id) for host in hosts.everyone(db)}
+
+
+def _error(found: Updates | str) -> str:
+    return found if isinstance(found, str) else "; ".join((*found.repository_errors, *found.apt_errors))

@@ -4,25 +4,26 @@ from datetime import timedelta
 from types import SimpleNamespace
 
 import pytest
+from attrs import evolve
 
 from provd.doctor.sealed_values import SealedValues
 from provd.domain.activity import Event
 from provd.domain.checks import Result
-from provd.domain.cluster.snapshot import Attempt, NodeFacts
+from provd.domain.cluster.snapshot import OUTDATED_AFTER, SAVING, NodeFacts
+from provd.domain.duties import due_in
 from provd.domain.errors import Conflict, SshFailed
-from provd.domain.health import NodeState, Reading
+from provd.domain.health import Contact, NodeState, Reading
 from provd.domain.lifecycle import State
-from provd.domain.notifications import TOPICS
 from provd.domain.operations import Kind, Outcome
 from provd.health import nodes
-from provd.operations.snapshots import RegularSnapshots, is_due
+from provd.operations.snapshots import RegularSnapshots
 from provd.preflight.replacement import checks
 from provd.preflight.replacement.facts import ReplaceRequest
 from provd.profile.restore.archive import Entry
 from provd.profile.restore.settings import Settings
 from provd.profile.restore.spool import CHUNK
 from provd.store import activity, operations
-from provd.store.cluster import snapshots
+from provd.store.cluster import node_readings, snapshots
 from provd.store.database import now
 from provd.system.keys import Seal
 from provd.web.hosts.replace import replacement_view
@@ -30,23 +31,7 @@ from provd.web.json_views import rfc3339
 from web.conftest import parts as parts
 from web.page_lab import end, host_in, html
 
-NOW, HOUR = now(), timedelta(hours=1)
-
-
-@pytest.mark.parametrize(
-    ("attempt", "last_operation", "due"),
-    [
-        (None, None, True),
-        (Attempt(tried_at=NOW - 23 * HOUR), NOW - 24 * HOUR, False),
-        (Attempt(tried_at=NOW - 24 * HOUR), None, True),
-        (Attempt(tried_at=NOW - HOUR), NOW - HOUR / 2, True),
-        (Attempt(tried_at=NOW - HOUR, failures=1), None, True),
-        (Attempt(tried_at=NOW - HOUR / 2, failures=1), None, False),
-        (Attempt(tried_at=NOW + HOUR), None, True),
-    ],
-)
-def test_a_snapshot_is_due_daily_after_an_operation_and_an_hour_after_a_failure(attempt, last_operation, due):
-    assert is_due(attempt, last_operation, NOW) is due
+HOUR = timedelta(hours=1)
 
 
 class Member:
@@ -54,11 +39,10 @@ class Member:
 
     def __init__(self, parts, host):
         self.parts, self.host = parts, host
-        self.files, self.error, self.meanwhile, self.online = {"etc/hosts": "one"}, None, None, True
+        self.files, self.error, self.meanwhile = {"etc/hosts": "one"}, None, None
         self.snapshots = RegularSnapshots(
             fleet=parts.fleet,
             access=SimpleNamespace(joins=lambda *_: True, credentials=SimpleNamespace(key="a key")),
-            monitor=SimpleNamespace(last=None, has_online=lambda _: self.online),
             old_system=parts.old_system,
         )
 
@@ -75,6 +59,19 @@ class Member:
 
     async def take(self):
         await self.snapshots.take(self.host.id)
+
+    async def seen(self, contact):
+        readings = {self.host.hostname: Reading(contact=contact)}
+        await self.parts.store.write(lambda db: node_readings.replace_all(db, readings))
+
+    def is_due(self):
+        duties = self.parts.fleet.duties
+        [one] = duties.standings_of(SAVING)
+        is_wanted = duties.assignments[SAVING.name].is_wanted(one.subject, one.record)
+        return not one.excuse and (is_wanted or not due_in(SAVING, one.record, now()))
+
+    async def replacement(self, **request):
+        return await self.parts.replace_starter.reader.collect(self.host.id, ReplaceRequest(**request))
 
     def history(self):
         return self.parts.store.read(lambda db: snapshots.history(db, self.host.id))
@@ -173,31 +170,28 @@ async def test_a_damaged_addition_costs_only_itself(member, path, is_used):
 
 
 async def test_an_online_member_is_read_once_and_again_after_an_operation(member):
-    member.online = False
-    await member.snapshots.look()
-    assert member.history() == []
-    member.online = True
-    for text in ("two", "three"):
-        member.files["etc/hosts"] = text
-        await member.snapshots.look()
-    assert len(member.history()) == 1
+    await member.seen(Contact.OFFLINE)
+    assert not member.is_due()
+    await member.seen(Contact.ONLINE)
+    assert member.is_due()
+    await member.take()
+    assert not member.is_due()
     await member.parts.fleet.change(member.operate)
-    await member.snapshots.look()
-    assert len(member.history()) == 2
+    assert member.is_due()
 
 
-async def test_failures_in_a_row_are_one_notification(member):
-    def notices():
-        lines = member.parts.store.read(lambda db: activity.latest(db, 100))
-        return [line.message for line in lines if line.event == Event.SNAPSHOT_FAILS]
+async def test_a_failed_host_that_runs_is_saved(member, parts):
+    member.host = await host_in(parts, State.FAILED, "pve2", 2)
+    await member.seen(Contact.ONLINE)
+    assert member.is_due()
+    await member.take()
+    assert len(member.history()) == 1
 
+
+async def test_a_failure_is_shown_until_the_next_success(member):
     await member.take()
     member.error = SshFailed("no route to host")
-    for expected in (0, 0, 1, 1):
-        await member.take()
-        assert len(notices()) == expected
-    assert Event.SNAPSHOT_FAILS in TOPICS
-    assert "no route to host" in notices()[0]
+    await member.take()
     assert "no route to host" in await html(member.parts, f"/hosts/{member.host.id}")
     member.error = None
     await member.take()
@@ -213,9 +207,38 @@ async def test_a_half_restored_system_never_replaces_a_good_snapshot(member):
         await member.take()
     member.meanwhile = None
     await member.parts.store.write(lambda db: snapshots.pin(db, member.host.id, good.id))
-    with pytest.raises(Conflict, match="not completely restored"):
+    for number in range(snapshots.KEPT + 1):
+        member.files["etc/cron.d/new"] = str(number)
         await member.take()
-    assert [one.id for one in member.history()] == [good.id]
+    newest = member.history()[0]
+    assert (newest.facts.half_restored, newest.lost, member.is_due()) == (True, (), False)
+    assert "only half restored" in await html(member.parts, f"/hosts/{member.host.id}")
+    chosen = await member.replacement(snapshot=newest.id)
+    assert chosen.old.read("etc/cron.d/new") == str(snapshots.KEPT)
+    assert checks.snapshot(chosen).result is Result.WARNING
+
+    for _ in ("pinned", "repaired, but not saved again"):
+        facts = await member.replacement()
+        assert facts.snapshot.id == good.id
+        assert f"--saved-settings {newest.id}" in checks.snapshot(facts).advice
+        assert member.parts.store.read(lambda db: snapshots.latest(db, member.host.id)).id == good.id
+        await member.parts.store.write(lambda db: snapshots.unpin(db, member.host.id))
+        await member.parts.store.write(snapshots.prune)
+
+    assert member.is_due()
+    member.files = {"etc/hosts": "one"}
+    await member.take()
+    assert checks.snapshot(await member.replacement()).result is Result.OK
+    assert not member.is_due()
+
+
+async def test_a_replacement_warns_of_outdated_settings(member):
+    await member.take()
+    facts = await member.replacement()
+    assert checks.snapshot(facts).result is Result.OK
+    assert (
+        checks.snapshot(evolve(facts, current_at=facts.current_at - OUTDATED_AFTER)).result is Result.WARNING
+    )
 
 
 async def test_the_status_and_a_replacement_date_unchanged_settings_alike(member, parts):
@@ -224,8 +247,7 @@ async def test_the_status_and_a_replacement_date_unchanged_settings_alike(member
     await member.take()
     newest, older = member.history()
     later = newest.taken_at + HOUR
-    attempt = Attempt(tried_at=later, succeeded_at=later)
-    await parts.store.write(lambda db: snapshots.set_attempt(db, member.host.id, attempt))
+    await parts.fleet.duties.report(SAVING, member.host.hostname, began=later)
     status = parts.store.read(
         lambda db: nodes._report(db, NodeState(name="pve1", reading=Reading()), member.host)
     )

@@ -32,6 +32,8 @@ def snapshots(client: Client, host: str, take: bool, output: str) -> None:
         if one["lost"]:
             lost = listed(one["lost"])
             click.echo(f"Warning: the saved settings {one['id']} have lost essential files: {lost}", err=True)
+        if one.get("half_restored"):
+            click.echo(f"The saved settings {one['id']} are of a half-restored system.", err=True)
         if one["damaged"]:
             click.echo(f"Warning: the saved settings {one['id']} are damaged.", err=True)
     if found["checked_at"]:

@@ -4,12 +4,31 @@ from datetime import datetime, timedelta
 
 from attrs import field, frozen
 
+from provd.domain.activity import Event
 from provd.domain.cluster.revival import Revival
+from provd.domain.duties import Duty
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Operation
 
 ARCHIVE_LIVES = timedelta(days=30)
+OUTDATED_AFTER = timedelta(days=3)
+"""A replacement warns of settings that provd has not confirmed for so long."""
+
+SAVING = Duty(
+    name="snapshots",
+    done="saved the settings of {subject}",
+    every=timedelta(days=1),
+    overdue_after=timedelta(hours=26),
+    deadline=timedelta(minutes=20),
+    catch_up=timedelta(hours=1),
+    of_nodes=True,
+    event=Event.SNAPSHOT_FAILS,
+    advice="A replacement would lack all later changes. Remove the cause, and try again.",
+    label="Save the settings",
+    command="provd host saved-settings --take {subject}",
+    href="#snapshots",
+)
 
 
 @frozen(kw_only=True)
@@ -47,6 +66,10 @@ class NodeFacts:
     cards: dict[str, str] | None = None
     """On other hardware: the MAC address of the card that takes each old name."""
     revival: Revival | None = None
+    half_restored: bool = False
+    """It was taken while another snapshot was pinned, so it may lack what that one has."""
+    half_revived: bool = False
+    """The same holds for its configuration of the cluster."""
 
 
 @frozen(kw_only=True)
@@ -104,15 +127,3 @@ class Archive:
 
     def is_from(self, operation: Operation) -> bool:
         return (self.operation_id, self.started_at) == (operation.id, operation.started_at)
-
-
-@frozen(kw_only=True)
-class Attempt:
-    """The last attempt to take a regular snapshot of a host."""
-
-    tried_at: datetime
-    succeeded_at: datetime | None = None
-    """When the host was last found to be as in its newest snapshot."""
-    failures: int = 0
-    """In a row."""
-    error: str = ""

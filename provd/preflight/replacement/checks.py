@@ -11,6 +11,7 @@ from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, warning
 from provd.domain.cluster.cluster import Cluster, Node, Survey
 from provd.domain.cluster.fates import Fate
+from provd.domain.cluster.snapshot import OUTDATED_AFTER
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.names import Form, family, form_of
 from provd.domain.disks.recognition import is_called
@@ -192,10 +193,16 @@ def snapshot(facts: ReplacementFacts) -> Check:
             "profile back.",
             advice="Before you override this, set its option `address` and the `network` of its profile.",
         )
-    age = duration(
-        max(0, (facts.newcomer.at - (facts.current_at or facts.snapshot.taken_at)).total_seconds())
-    )
+    unconfirmed = facts.newcomer.at - (facts.current_at or facts.snapshot.taken_at)
+    age = duration(max(0, unconfirmed.total_seconds()))
     gets = f"{facts.name} gets the saved settings {facts.snapshot.id}, which were current {age} ago."
+    if facts.snapshot.facts.half_restored:
+        message = f"{gets} They were saved while it was only half restored."
+        return warning(
+            "snapshot",
+            message,
+            advice="To get all that it had before, choose older ones with `--saved-settings`.",
+        )
     if facts.unread:
         message = f"{gets} They are the newest readable ones: {facts.unread}."
         return warning("snapshot", message, advice="Repeat later changes on the new system.")
@@ -203,6 +210,17 @@ def snapshot(facts: ReplacementFacts) -> Check:
         message = f"{gets} They lack essential files of those before: {listed(facts.snapshot.lost)}."
         return warning(
             "snapshot", message, advice="To get them back, choose older ones with `--saved-settings`."
+        )
+    if (newest := facts.newest) and newest.facts.half_restored and newest.taken_at >= facts.snapshot.taken_at:
+        message = f"{gets} The saved settings {newest.id} are newer, but it was only half restored then."
+        return warning(
+            "snapshot",
+            message,
+            advice=f"To get its later changes, choose those with `--saved-settings {newest.id}`.",
+        )
+    if unconfirmed >= OUTDATED_AFTER:
+        return warning(
+            "snapshot", f"{gets} They may be outdated.", advice="Repeat later changes on the new system."
         )
     return ok("snapshot", gets)
 

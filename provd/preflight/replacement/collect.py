@@ -57,7 +57,8 @@ class ReplacementReader:
         snapshot, old, unread = await _open(
             self.old_system, read(lambda db: _snapshots(db, host, request.snapshot))
         )
-        times = {one.id: at for at, one in read(lambda db: snapshots.dated_history(db, host_id))}
+        dated = read(lambda db: snapshots.dated_history(db, host_id))
+        times = {one.id: at for at, one in dated}
         old_cards = [Link(name, Mac(mac)) for mac, name in network.cards(old).items()] if old else []
         cards = _cards(request, candidate, old, old_cards)
         facts = await self.preflight.collect(host_id, request.cluster_password, drain=False, future=host)
@@ -87,6 +88,7 @@ class ReplacementReader:
             life=await self.old_machines.look(host),
             snapshot=snapshot,
             current_at=times.get(snapshot.id, snapshot.taken_at) if snapshot is not None else None,
+            newest=next((one for _, one in dated if one.is_regular), None),
             old=old,
             unread=unread,
             candidate=candidate,
@@ -253,7 +255,11 @@ def _snapshots(db: Db, host: Host, wanted: int | None) -> Sequence[Snapshot]:
     """The best comes first. An attempt that is not complete keeps its snapshot."""
     kept = snapshots.history(db, host.id)
     if wanted is None:
-        return sorted(kept, key=lambda one: (one.pinned, one.is_regular, one.id), reverse=True)
+        return sorted(
+            kept,
+            key=lambda one: (one.pinned, not one.facts.half_restored, one.is_regular, one.id),
+            reverse=True,
+        )
     for one in kept:
         if one.id == wanted:
             return [one]

@@ -88,6 +88,8 @@ class ReplacementFacts:
     snapshot: Snapshot | None
     current_at: datetime | None = None
     """When the snapshot was saved, or last found unchanged."""
+    newest: Snapshot | None = None
+    """The last regular one."""
     old: Settings | None
     """None: there is no snapshot, or `unread` says why not."""
     unread: str = ""

@@ -92,7 +92,10 @@ def _candidates(db: Db, wanted: int | None) -> list[tuple[datetime, Snapshot]]:
     found = []
     for host in hosts.everyone(db):
         found += [(at, one) for at, one in snapshots.dated_history(db, host.id) if one.is_regular]
-    found.sort(key=lambda pair: (pair[1].id == wanted, pair[0], pair[1].id), reverse=True)
+    found.sort(
+        key=lambda pair: (pair[1].id == wanted, not pair[1].facts.half_revived, pair[0], pair[1].id),
+        reverse=True,
+    )
     return found
 
 

@@ -7,15 +7,17 @@ from datetime import datetime
 
 import cattrs
 
-from provd.domain.cluster.snapshot import Attempt, NodeFacts, Snapshot
+from provd.domain.cluster.snapshot import SAVING, NodeFacts, Snapshot
+from provd.domain.duties import Record
 from provd.domain.errors import ContentDamaged, NotFound
 from provd.domain.hosts import HostId, OperationId
-from provd.store.database import Db, moment, optional_moment, timestamp
+from provd.store.database import Db, moment, timestamp
+from provd.store.duties import records
 
 KEPT = 5
 """How many snapshots of a host are kept: regular ones, those of rebuilds, and those without files.
 
-A pinned one is extra, and so are the regular ones below.
+A pinned one is extra, and so are those of a half-restored system, and the regular ones below.
 """
 WEEKS, MONTHS = 4, 6
 """The newest one is kept for each of so many weeks and months that have one."""
@@ -56,9 +58,12 @@ def prune(db: Db) -> None:
 
 
 def _to_keep(newest_first: Sequence[Snapshot]) -> Iterator[Snapshot]:
-    for kind in {(one.has_archive, one.is_regular) for one in newest_first}:
-        yield from [one for one in newest_first if (one.has_archive, one.is_regular) == kind][:KEPT]
-    regular = [one for one in newest_first if one.is_regular]
+    def kind_of(one: Snapshot) -> tuple[bool, ...]:
+        return one.has_archive, one.is_regular, one.facts.half_restored
+
+    for kind in set(map(kind_of, newest_first)):
+        yield from [one for one in newest_first if kind_of(one) == kind][:KEPT]
+    regular = [one for one in newest_first if one.is_regular and not one.facts.half_restored]
     yield from [one for one in regular if one.held][:HELD]
     for period, count in (("%G-%V", WEEKS), ("%Y-%m", MONTHS)):
         newest: dict[str, Snapshot] = {}
@@ -128,8 +133,8 @@ def pinned(db: Db, host_id: HostId) -> Snapshot | None:
 
 
 def latest(db: Db, host_id: HostId) -> Snapshot | None:
-    """The newest one with files."""
-    return _newest(db, f"host_id = ? AND {_HAS_FILES}", host_id)
+    """The newest one with files. That of a half-restored system counts only if there is no other."""
+    return min(history(db, host_id), key=lambda one: one.is_regular and one.facts.half_restored, default=None)
 
 
 def history(db: Db, host_id: HostId) -> list[Snapshot]:
@@ -157,24 +162,10 @@ def history_by_host(db: Db) -> dict[str, list[Snapshot]]:
     return {row["hostname"]: history(db, row["id"]) for row in db.execute(query).fetchall()}
 
 
-def last_attempt(db: Db, host_id: HostId) -> Attempt | None:
-    row = db.execute("SELECT * FROM snapshot_attempts WHERE host_id = ?", (host_id,)).fetchone()
-    if row is None:
-        return None
-    return Attempt(
-        tried_at=moment(row["tried_at"]),
-        succeeded_at=optional_moment(row["succeeded_at"]),
-        failures=row["failures"],
-        error=row["error"],
-    )
-
-
-def set_attempt(db: Db, host_id: HostId, attempt: Attempt) -> None:
-    succeeded_at = timestamp(attempt.succeeded_at) if attempt.succeeded_at is not None else None
-    db.execute(
-        "INSERT OR REPLACE INTO snapshot_attempts VALUES (?, ?, ?, ?, ?)",
-        (host_id, timestamp(attempt.tried_at), succeeded_at, attempt.failures, attempt.error),
-    )
+def last_attempt(db: Db, host_id: HostId) -> Record | None:
+    """At its last success, the host was as in its newest regular snapshot."""
+    row = db.execute("SELECT hostname FROM hosts WHERE id = ?", (host_id,)).fetchone()
+    return records.find(db, (SAVING.name, row["hostname"])) if row is not None else None
 
 
 def taken_by(db: Db, operation_id: OperationId) -> Snapshot | None:

@@ -20,7 +20,7 @@ from provd.store.duties import records
 from provd.store.duties.records import Key
 
 SAVE_EVERY = timedelta(hours=1)
-"""Each write is an fsync, so more frequent attempts are saved only if their result changes."""
+"""Each write is an fsync, so attempts that are this frequent are saved at once only with a new result."""
 ERROR_LIMIT = 600
 
 
@@ -42,6 +42,9 @@ class Assignment:
     at_start: bool = False
     """It is also due when provd starts."""
     at_once: int = 4
+
+    def is_owed(self, subject: str) -> bool:
+        return subject in self.subjects() and not self.excuse(subject)
 
 
 class Roster:
@@ -72,7 +75,7 @@ class Roster:
         key, at = (duty.name, subject), began or now()
         before = self._records.get(key) or Record(owed_since=at)
         record = self._records[key] = before.after_attempt(at, one_line(error, ERROR_LIMIT) if error else "")
-        if duty.every >= SAVE_EVERY or _is_news(self._saved.get(key), record):
+        if duty.every > SAVE_EVERY or _is_news(self._saved.get(key), record):
             await self.save()
         else:
             await trio.lowlevel.checkpoint()

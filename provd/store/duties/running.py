@@ -36,7 +36,7 @@ async def run_duty(fleet: Fleet, assignment: Assignment) -> None:
     waiting, is_forced = trio.CancelScope(), assignment.at_start
 
     async def attempt(subject: str, ended: trio.Event) -> None:
-        if subject in assignment.subjects() and not assignment.excuse(subject):
+        if assignment.is_owed(subject):
             await _attempt(fleet, assignment, subject, partial(work, subject))
         ended.set()
         running.remove(subject)
@@ -82,5 +82,5 @@ async def _attempt(
             error = str(leaves_of(group)[0]) or "it failed"
         except* Exception as group:
             error = report_failure(fleet, f"the duty {duty.name}", group)
-    if not (error and assignment.excuse(subject)):
+    if not error or assignment.is_owed(subject):
         await fleet.duties.report(duty, subject, error=error, began=began)

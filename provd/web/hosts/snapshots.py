@@ -6,6 +6,7 @@ from typing import TypedDict
 from quart import Blueprint
 
 from provd.cluster.changes import NO_KEY
+from provd.domain.cluster.snapshot import SAVING
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.store.cluster import snapshots
@@ -29,6 +30,8 @@ class SavedSnapshotView(TypedDict):
     held: bool
     """It is kept longer, because the one after it has lost essential files."""
     damaged: bool
+    half_restored: bool
+    """The host had unfinished steps that restore something. A replacement prefers other saved settings."""
 
 
 class SavedSnapshotList(TypedDict):
@@ -48,7 +51,7 @@ class SavedSnapshotList(TypedDict):
 
 def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
     read = parts.store.read
-    attempt = read(lambda db: snapshots.last_attempt(db, host.id))
+    attempt = parts.fleet.duties.record(SAVING, host.hostname)
     paused = read(lambda db: parts.snapshots.obstacle(db, host))
     return {
         "snapshots": [
@@ -61,6 +64,7 @@ def snapshots_view(parts: Parts, host: Host) -> SavedSnapshotList:
                 "lost": one.lost,
                 "held": one.held,
                 "damaged": one.damaged,
+                "half_restored": one.facts.half_restored,
             }
             for one in read(lambda db: snapshots.history(db, host.id))
         ],
