@@ -47,7 +47,9 @@ def finish(paths: PathsSection) -> bool:
     if new is None:
         return False
     if (new / _NOT_MOVED).exists():
-        databases = (f"{one.name}{end}" for one in (database, paths.archives) for end in ("", *_LOGS))
+        # No copy has the archives, so they stay if they can still be read.
+        replaced = (database,) if _has_same_key(state_dir, new) else (database, paths.archives)
+        databases = (f"{one.name}{end}" for one in replaced for end in ("", *_LOGS))
         _move([STATE_FILE_NAME, *databases], state_dir, new / BEFORE)
         (new / _NOT_MOVED).unlink()
         sync_path(new)
@@ -58,6 +60,14 @@ def finish(paths: PathsSection) -> bool:
     new.rename(new.with_suffix(""))
     sync_path(state_dir)
     return True
+
+
+def _has_same_key(state_dir: Path, new: Path) -> bool:
+    """A state without a key file has the systemd credential. The present key may have been moved already."""
+    if not (key := new / STATE_FILE_NAME).exists():
+        return True
+    present = (directory / STATE_FILE_NAME for directory in (state_dir, new / BEFORE))
+    return any(one.exists() and one.read_bytes() == key.read_bytes() for one in present)
 
 
 def _move(names: list[str], source: Path, target: Path) -> None:

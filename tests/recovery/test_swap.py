@@ -17,13 +17,14 @@ def contents(directory):
 
 
 @pytest.mark.parametrize("moves", range(7))
-def test_the_next_start_finishes_it(tmp_path, monkeypatch, moves):
+@pytest.mark.parametrize(("key", "stays"), [("copy", {}), ("present", {"archives.db": "present"})])
+def test_the_next_start_finishes_it(tmp_path, monkeypatch, moves, key, stays):
     prepared, kept = swap.work_dir(tmp_path) / "state", swap.kept_dir(tmp_path, now())
     prepared.mkdir()
     for name in PRESENT:
         (tmp_path / name).write_text("present")
-    for name in ("provd.db", "sealing.key"):
-        (prepared / name).write_text("copy")
+    (prepared / "provd.db").write_text("copy")
+    (prepared / "sealing.key").write_text(key)
     swap.decide(prepared, kept)
     allowed, replace = iter(range(moves)), Path.replace
 
@@ -35,5 +36,5 @@ def test_the_next_start_finishes_it(tmp_path, monkeypatch, moves):
         patch.setattr(Path, "replace", replace_or_stop)
         swap.finish(PathsSection(state_dir=tmp_path))
     swap.finish(PathsSection(state_dir=tmp_path))
-    assert contents(tmp_path) == {"provd.db": "copy", "sealing.key": "copy"}
-    assert contents(kept / swap.BEFORE) == dict.fromkeys(PRESENT, "present")
+    assert contents(tmp_path) == {"provd.db": "copy", "sealing.key": key, **stays}
+    assert contents(kept / swap.BEFORE) == dict.fromkeys(PRESENT - stays.keys(), "present")
