@@ -156,7 +156,8 @@ def judge_clock(ahead: float, node: str) -> Check:
         f"The clock of this machine is {abs(ahead):.0f} s {'ahead of' if ahead > 0 else 'behind'} {node}."
     )
     advice = (
-        "Synchronize both: run `timedatectl set-ntp true` here and `systemctl restart chrony` on the node."
+        "Synchronize both: run `timedatectl set-ntp true` here and `systemctl restart chrony` on the node. "
+        "A container has the clock of the machine that runs it."
     )
     if abs(ahead) > TOO_FAR_OFF:
         return blocked("clock", sentence, advice=advice)

@@ -1,7 +1,7 @@
 """Checks that need the network, repeated while provd runs."""
 
 from collections.abc import Awaitable, Callable
-from datetime import timedelta
+from datetime import datetime, timedelta
 from ipaddress import ip_address
 from urllib.parse import urlsplit
 
@@ -12,6 +12,7 @@ from provd.doctor.addresses import check_url, is_ip_address, is_loopback_url, ju
 from provd.doctor.clock import check_clock
 from provd.domain.checks import Check, Result, blocked, ok, warning
 from provd.netboot import interfaces
+from provd.store.database import now
 
 KEY = "server.public_url"
 REQUEST_SECONDS = 20.0
@@ -32,6 +33,8 @@ class BackgroundChecks:
         self._clock_difference = clock_difference
         self.public_url = ok(KEY, f"Hosts use {self._url}.")
         self.clock = ok("clock", "The clock was not checked yet.")
+        self.clock_compared_at: datetime | None = None
+        """When `clock` was compared with the cluster, if it was."""
 
     async def watch(self) -> None:
         """Repeat them until cancelled."""
@@ -62,7 +65,9 @@ class BackgroundChecks:
         return self._failure(KEY, f"{self._url} did not respond in {REQUEST_SECONDS:.0f} s.")
 
     async def _check_clock(self) -> Check:
-        if (difference := await self._clock_difference()) is not None:
+        difference = await self._clock_difference()
+        self.clock_compared_at = now() if difference is not None else None
+        if difference is not None:
             return judge_clock(-difference.total_seconds(), "the cluster")
         if self._is_local or (found := check_clock()).result is Result.UNKNOWN:
             return ok("clock", "There is no cluster to compare the clock with.")

@@ -5,7 +5,8 @@ checks if it stops during them, and never starts twice.
 """
 
 from collections.abc import Awaitable, Callable
-from datetime import datetime
+from datetime import datetime, timedelta
+from functools import partial
 
 import trio
 from attrs import evolve, frozen
@@ -19,10 +20,12 @@ from provd.domain.cluster.schedule import (
     RunResult,
     Schedule,
     is_current,
+    last_closed,
     next_opening,
     suspension,
 )
 from provd.domain.cluster.updates import Updates
+from provd.domain.duties import Duty
 from provd.domain.errors import Conflict, ProvdError, StoreUnavailable
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind
@@ -33,6 +36,7 @@ from provd.store import operations
 from provd.store.cluster import renewals
 from provd.store.cluster import schedule as stored
 from provd.store.database import Db, now
+from provd.store.duties.roster import Assignment
 from provd.store.host_changes import Change, Fleet
 from provd.system.time_zone import local_zone_name, zone_named
 from provd.updates.pending import PendingUpdates
@@ -40,6 +44,18 @@ from provd.updates.pending import PendingUpdates
 LOOK_SECONDS = 60.0
 """The longest sleep, because the clock can be set meanwhile."""
 _NOT_STARTED = "the scheduled update did not start"
+
+SCHEDULE = Duty(
+    name="schedule",
+    done="kept the schedule of updates",
+    every=timedelta(seconds=LOOK_SECONDS),
+    overdue_after=timedelta(days=1),
+    covered_by=("clock",),
+    advice="Remove the cause. Then wait for the next window, or run `provd cluster update`.",
+    label="Show the schedule",
+    command="provd cluster schedule show",
+    href="/cluster#schedule",
+)
 
 
 @frozen(kw_only=True, eq=False)
@@ -49,6 +65,10 @@ class UpdateScheduler:
     pending: PendingUpdates
     find_members: Callable[[], Awaitable[object]]
     clock: Callable[[], datetime] = now
+
+    def __attrs_post_init__(self) -> None:
+        read = self.fleet.store.read_cached
+        self.fleet.duties.add(Assignment(SCHEDULE, subjects=lambda: [""] if read(stored.get) else []))
 
     def upcoming(self, db: Db) -> tuple[Schedule, Opening] | None:
         """The schedule with its next window, which may be open. None: it is off."""
@@ -106,12 +126,26 @@ class UpdateScheduler:
             changed, seconds = self.fleet.change_signal.next(), float("inf")
             if (upcoming := self.fleet.store.read(self.upcoming)) is not None:
                 schedule, opening = upcoming
+                await self._report(schedule)
                 seconds = min(LOOK_SECONDS, (opening.opens_at - self.clock()).total_seconds())
                 if seconds <= 0:
                     await self._open(schedule, opening)
                     continue
             with trio.move_on_after(seconds):
                 await changed.wait()
+
+    async def _report(self, schedule: Schedule) -> None:
+        """A missed window counts until a later one has done its work, or no member needs anything."""
+        at, record, read = self.clock(), self.fleet.duties.record(SCHEDULE), self.fleet.store.read
+        window = last_closed(schedule, record.gap_since if record else at, at, zone_named(schedule.timezone))
+        error = read(partial(_why_missed, window)) if window and not self._are_current(window) else ""
+        await self.fleet.duties.report(SCHEDULE, error=error, began=at)
+
+    def _are_current(self, window: Opening) -> bool:
+        found = [self.pending.last(host) for host in self.pending.members()]
+        return bool(found) and all(
+            one and one.at >= window.opens_at and is_current(one.updates) for one in found
+        )
 
     async def _keep_zone(self) -> None:
         """A schedule from before 0.7.0 has none, and keeps the times that it has on this machine."""
@@ -231,6 +265,13 @@ class UpdateScheduler:
             return True
         is_due = isinstance(found, Updates) and bool(found.restart_due)
         return is_due and (await self.renewer.unattended(host, request)).restart_hosts
+
+
+def _why_missed(window: Opening, db: Db) -> str:
+    if window.name not in stored.used(db):
+        return f"no update started in the window of {window.name}"
+    run = stored.run_in(db, window)
+    return "" if run is None or run.result in (RunResult.DONE, RunResult.UP_TO_DATE) else run.message
 
 
 def _unknown_zone(schedule: Schedule) -> str:

@@ -217,6 +217,26 @@ async def test_a_clock_that_goes_wrong_during_a_run_starts_no_further_node(lab, 
     assert "the clocks differ" in lab.notified[-1]
 
 
+@pytest.mark.parametrize("remedy", ["the next window", "an update by hand"])
+@pytest.mark.parametrize("cause", ["provd was off", "a check blocks"])
+async def test_a_missed_window_is_overdue_until_it_is_made_up_for(lab, autojump_clock, cause, remedy):
+    def gap():
+        return lab.now() - lab.fleet.duties.record(scheduled_updates.SCHEDULE).gap_since
+
+    await lab.run_until(HOUR)
+    if cause == "provd was off":
+        await trio.sleep_until(6 * HOUR)
+    lab.checks = (impossible("space", "The disk is full."),)
+    await lab.run_until(2 * DAY)
+    assert gap() > scheduled_updates.SCHEDULE.overdue_after
+    lab.checks = ()
+    if remedy == "an update by hand":
+        lab.found = Updates()
+        await lab.ask_all(lab.hosts)
+    await lab.run_until(WEEK + DAY if remedy == "the next window" else 3 * DAY)
+    assert gap() <= timedelta(hours=1)
+
+
 @pytest.fixture
 def move_to():
     with pytest.MonkeyPatch.context() as patch:

@@ -3,7 +3,7 @@
 from collections.abc import Container, Iterator, Sequence
 from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from enum import StrEnum
-from itertools import count
+from itertools import count, takewhile
 from typing import Annotated
 
 from attrs import frozen
@@ -129,6 +129,14 @@ class Run:
 def next_opening(schedule: Schedule, at: datetime, used: Container[str], zone: tzinfo | None) -> Opening:
     """The first window that has not closed, and whose name is not `used`. `zone` None: the local one."""
     return next(one for one in _openings(schedule, at, zone) if at < one.closes_at and one.name not in used)
+
+
+def last_closed(schedule: Schedule, since: datetime, at: datetime, zone: tzinfo | None) -> Opening | None:
+    """The last window that has closed between the two times."""
+    closed = list(
+        takewhile(lambda one: one.closes_at <= at, _openings(schedule, max(since, at - 40 * DAY), zone))
+    )
+    return closed[-1] if closed and closed[-1].closes_at > since else None
 
 
 def _openings(schedule: Schedule, at: datetime, zone: tzinfo | None) -> Iterator[Opening]:

@@ -1,5 +1,6 @@
 """The schedule of updates, and what became of each of its windows."""
 
+import sqlite3
 from datetime import datetime
 
 from provd.domain.cluster.renewal import Window
@@ -56,6 +57,10 @@ def used(db: Db) -> frozenset[str]:
     return frozenset(row["opening"] for row in rows)
 
 
+def run_in(db: Db, opening: Opening) -> Run | None:
+    return _run(db.execute("SELECT * FROM scheduled_runs WHERE opening = ?", (opening.name,)).fetchone())
+
+
 def add_run(db: Db, opening: Opening, run: Run) -> None:
     db.execute(
         "INSERT INTO scheduled_runs (opening, at, result, message) VALUES (?, ?, ?, ?)",
@@ -76,6 +81,10 @@ def last_run(db: Db) -> Run | None:
     row = db.execute(
         "SELECT * FROM scheduled_runs ORDER BY result = ? DESC, id DESC LIMIT 1", (RunResult.RUNNING,)
     ).fetchone()
+    return _run(row)
+
+
+def _run(row: sqlite3.Row | None) -> Run | None:
     return Run(at=moment(row["at"]), result=RunResult(row["result"]), message=row["message"]) if row else None
 
 
