@@ -15,6 +15,7 @@ from provd.absence.replies import NodeView, Votes
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.replace.remains import read_guests
 from provd.cluster.status.guest_config import GuestConfig
+from provd.cluster.status.shared_answers import once_per_dry_run
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import ClusterFailed, SshFailed
 
@@ -43,7 +44,8 @@ class AbsenceReader:
 
         async def note_places() -> None:
             if survey.guests and absence.given_up is not None:
-                await note("configs", partial(self._configs, survey.guests, avoid))
+                read = partial(self._configs, survey.guests, avoid)
+                await note("configs", partial(once_per_dry_run, ("configs", survey.asked, survey.at), read))
             found["views"] = await self._views(Places(absence, evolve(facts, configs=found["configs"])))
             if runs_ceph(evolve(facts, views=found["views"])) and absence.purpose is not Purpose.REMOVAL:
                 found["ceph"] = await self.ceph(facts, absence)
@@ -93,7 +95,8 @@ class AbsenceReader:
                 return replies.parse_view(await session.run(replies.view_command(asked)), asked)
 
         async def note(node: str, asked: Sequence[str]) -> None:
-            found[node] = await self._answer(partial(look, node, asked))
+            read = partial(look, node, asked)
+            found[node] = await self._answer(lambda: once_per_dry_run(("view", node, *asked), read))
 
         async with trio.open_nursery() as nursery:
             for node in (one.name for one in survey.cluster.nodes if one.online):

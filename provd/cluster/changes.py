@@ -88,8 +88,8 @@ class ClusterAdmin:
 
     async def cluster(self, password: Secret | None, *, avoid: str = "") -> Cluster:
         """The cluster as seen by a member other than `avoid`. Raises `ClusterFailed`."""
-        member = await self._connection.member(password, avoid={avoid})
-        cluster = await read_cluster(member)
+        reached = await self._connection.reach(password, avoid={avoid})
+        cluster = await read_cluster(reached.member, reached.status)
         if cluster is None:
             raise ClusterFailed(
                 "the node at proxmox.existing_node is not in a cluster: run `pvecm create NAME` there first. "

@@ -5,13 +5,14 @@ connection, so that the configured member can be offline or in the middle of a r
 are configured, or were reported by a trusted member, are accepted.
 """
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from datetime import timedelta
+from functools import partial
 from itertools import product
 
 import trio
-from attrs import evolve
+from attrs import evolve, frozen
 
 from provd.cluster.access import ClusterAccess
 from provd.cluster.api.logins import Logins
@@ -26,6 +27,7 @@ from provd.cluster.certificate_changes import CertificateChanges
 from provd.cluster.credentials.api_token import ApiToken
 from provd.cluster.known_members import Candidate, KnownMembers
 from provd.cluster.status.own_guest import OwnGuest
+from provd.cluster.status.shared_answers import once_per_dry_run
 from provd.cluster.status.survey import survey
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.cluster.cluster import Guest, Survey
@@ -52,6 +54,16 @@ CLOCK_SECONDS = 3
 
 PASSWORD_SECONDS = 10
 """Time limit for trying an entered password. A member takes 3 s to refuse one."""
+
+
+@frozen
+class Reached:
+    """A member, and what it has just said. Whoever waits before a decision has to ask again."""
+
+    member: Member
+    status: ClusterStatus
+    fingerprints: Mapping[str, str] | None = None
+    """None: it was not asked for them."""
 
 
 class ClusterConnection:
@@ -90,6 +102,22 @@ class ClusterConnection:
         that provd rebuilt has another root password. Raises `ClusterFailed` with the errors of all members,
         or `LoginRefused` if all of them rejected the login.
         """
+        return (await self._find(self._logins_for(password), avoid)).member
+
+    async def reach(
+        self,
+        password: Secret | None = None,
+        *,
+        avoid: Collection[str] = (),
+        before: ClusterStatus | None = None,
+    ) -> Reached:
+        """Like `member`, with its present status. If that is still `before`, it learns no certificates."""
+        found = await self._find(self._logins_for(password), avoid, before)
+        if _speaks_for_cluster(found.status):
+            return found
+        return Reached(found.member, await found.member.status())  # Trying the others took time.
+
+    def _logins_for(self, password: Secret | None) -> Sequence[Secret | ApiToken]:
         configured = self._access.credentials
         logins: list[Secret | ApiToken] = [
             login for login in (configured.password, configured.token) if login is not None
@@ -103,14 +131,21 @@ class ClusterConnection:
                 "provd has neither the root password nor an API token for the cluster: run "
                 "`provd cluster connect`"
             )
-        return await self._find(logins, {name.lower() for name in avoid if name})
+        return logins
 
-    async def survey(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> Survey:
-        """Raises `ClusterFailed` like `member`."""
-        member = await self.member(password, avoid=avoid)
-        found = await survey(member)
+    async def survey(
+        self, password: Secret | None = None, *, avoid: Collection[str] = (), earlier: Survey | None = None
+    ) -> Survey:
+        """Raises `ClusterFailed` like `member`. Nothing may be decided on a survey with `earlier`."""
+        reached = await self.reach(password, avoid=avoid)
+        # The status names the member that answers, so no node is judged by its own survey.
+        question = ("survey", reached.member.user, frozenset(reached.status.nodes), reached.status.quorate)
+        return await once_per_dry_run(question, partial(self._survey, reached, earlier))
+
+    async def _survey(self, reached: Reached, earlier: Survey | None) -> Survey:
+        found = await survey(reached.member, reached.status, reached.fingerprints, earlier)
         with trio.move_on_after(OWN_GUEST_SECONDS):
-            await self.own_guest.update(member, found.guests or ())
+            await self.own_guest.update(reached.member, found.guests or ())
         if found.guests is not None and found.cluster is not None and found.cluster.quorate:
             await self._remember_guests(found.guests)
         return found
@@ -198,10 +233,13 @@ class ClusterConnection:
     def remembered(self) -> tuple[RememberedMember, ...]:
         return self.known.remembered()
 
-    async def _find(self, logins: Sequence[Secret | ApiToken], avoid: set[str]) -> Member:
+    async def _find(
+        self, logins: Sequence[Secret | ApiToken], avoid: Collection[str], before: ClusterStatus | None = None
+    ) -> Reached:
+        avoid = {name.lower() for name in avoid if name}
         failures: list[ClusterFailed] = []
         changed: list[tuple[Candidate, CertificateChanged]] = []
-        second_best: Member | None = None
+        second_best: Reached | None = None
         for login, candidate in product(logins, self.known.candidates()):
             if candidate.name.lower() in avoid:
                 continue
@@ -213,7 +251,8 @@ class ClusterConnection:
             try:
                 with trio.move_on_after(PATIENCE_SECONDS):
                     member, status = await self._ask(candidate, login)
-                    fingerprints = await member.fingerprints()
+                    is_known = status.is_like(before) and self.known.has_all(status)
+                    fingerprints = None if is_known else await member.fingerprints()
                     answered = True
             except CertificateChanged as exc:
                 changed.append((candidate, exc))
@@ -231,13 +270,14 @@ class ClusterConnection:
                 continue
             if member.node_name.lower() in avoid:
                 continue
-            if status.name is None or not status.quorate:
+            if not _speaks_for_cluster(status):
                 # It may have been removed, or be offline for the others.
-                second_best = second_best or member
+                second_best = second_best or Reached(member, status)
                 continue
-            await self.known.remember(candidate, member, status, fingerprints)
-            await self.certificates.warn(changed, member)
-            return member
+            if fingerprints is not None:
+                await self.known.remember(candidate, member, status, fingerprints)
+                await self.certificates.warn(changed, member)
+            return Reached(member, status, fingerprints)
         if second_best is not None:
             return second_best
         raise _nobody(failures, avoid)
@@ -251,6 +291,10 @@ class ClusterConnection:
             self._logins.forget(member)
         member = await self._logins.log_in(*place, login)
         return member, await member.status()
+
+
+def _speaks_for_cluster(status: ClusterStatus) -> bool:
+    return status.name is not None and status.quorate
 
 
 def _nobody(failures: Sequence[ClusterFailed], avoid: Collection[str]) -> ClusterFailed:

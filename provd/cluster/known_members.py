@@ -51,6 +51,9 @@ class KnownMembers:
         newest = max((one.seen_at for one in known), default=None)
         return [one for one in known if one.seen_at == newest]
 
+    def has_all(self, status: ClusterStatus) -> bool:
+        return {one.name for one in self.listed_last()} == {node.name for node in status.nodes}
+
     def remembered(self) -> tuple[RememberedMember, ...]:
         """The known members; none if they belong to another cluster than the configured one.
 

@@ -22,7 +22,7 @@ class Answer:
     name: str
     status: ClusterStatus
     ha_maintenance: frozenset[str] | None = None
-    """None: it did not say."""
+    """None: it did not say, or was not asked."""
 
     @property
     def online(self) -> frozenset[str]:
@@ -78,17 +78,22 @@ class Poll:
         return Contact.UNKNOWN if name in best.online else Contact.OFFLINE
 
 
-async def poll(connection: ClusterConnection) -> Poll:
-    """One node is enough while it has quorum and sees all others."""
+async def poll(connection: ClusterConnection, before: ClusterStatus | None = None) -> Poll:
+    """One node is enough while it has quorum and sees all others.
+
+    If it also says the same as `before`, it is asked neither for certificates nor for HA maintenance.
+    """
     found, members = Poll(), connection.remembered()
 
-    async def ask(avoid: Collection[str]) -> None:
-        member = await connection.member(avoid=avoid)
-        status, name = await member.status(), member.node_name.lower()
+    async def ask(avoid: Collection[str], before: ClusterStatus | None = None) -> None:
+        reached = await connection.reach(avoid=avoid, before=before)
+        member, status, name = reached.member, reached.status, reached.member.node_name.lower()
         if status.name is None:
             raise ClusterFailed(f"{member.node_name} is not in a cluster")
         found.running.add(name)
         found.answers[name] = Answer(name=name, status=status)
+        if status.is_like(before):
+            return
         with suppress(ClusterFailed):
             closed = frozenset(one.lower() for one in await read_ha_maintenance(member))
             found.answers[name] = Answer(name=name, status=status, ha_maintenance=closed)
@@ -111,11 +116,15 @@ async def poll(connection: ClusterConnection) -> Poll:
             found.refusals[name] = str(exc)
 
     with trio.move_on_after(FIRST_SECONDS), suppress(ClusterFailed):
-        await ask(())
+        await ask((), before if before is not None and _is_whole(before) else None)
     first = found.best
-    if first is None or not first.status.quorate or not all(node.online for node in first.status.nodes):
+    if first is None or not _is_whole(first.status):
         with trio.move_on_after(ALL_SECONDS):
             async with trio.open_nursery() as nursery:
                 for member in (one for one in members if one.name.lower() not in found.running):
                     nursery.start_soon(ask_only, member)
     return found
+
+
+def _is_whole(status: ClusterStatus) -> bool:
+    return status.quorate and all(node.online for node in status.nodes)

@@ -8,6 +8,7 @@ from functools import partial
 import trio
 from attrs import define, evolve, field
 
+from provd.cluster.api.member import ClusterStatus
 from provd.cluster.changes import LOGIN_SECONDS, ClusterAdmin
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.ssh import certificate
@@ -45,6 +46,7 @@ class NodeWatch:
     admin: ClusterAdmin
     monitor: ClusterMonitor
     _looking: trio.Lock = field(init=False, factory=trio.Lock)
+    _last_status: ClusterStatus | None = field(init=False, default=None)
     _pool_failures: set[str] = field(init=False, factory=set)
     """The nodes whose pools could not be read last time."""
     unsaved: str | None = field(init=False, default=None)
@@ -55,7 +57,7 @@ class NodeWatch:
         await trio.sleep(SOON)
         while True:
             active = self._active()
-            if await self.look():
+            if await self.look(is_routine=True):
                 self.monitor.hurry()
             with trio.move_on_after(EVERY):
                 while True:
@@ -81,7 +83,14 @@ class NodeWatch:
     def _active(self) -> set[int]:
         return {one.id for one in self.fleet.store.read_cached(operations.active)}
 
-    async def look(self) -> bool:
+    def _is_calm(self) -> bool:
+        """No operation runs, and neither the last survey nor the last look has found HA maintenance."""
+        survey = self.monitor.last.survey if self.monitor.last is not None else None
+        if survey is None or survey.ha_maintenance != frozenset() or self._active():
+            return False
+        return not any(one.ha_maintenance for one in self.fleet.store.read(node_readings.everyone).values())
+
+    async def look(self, *, is_routine: bool = False) -> bool:
         """Whether a node has gone or come back unexpectedly, or only the quorum has changed."""
         async with self._looking:
             read = self.fleet.store.read
@@ -92,9 +101,10 @@ class NodeWatch:
             # An operation can end while the answer about its node is on the way.
             before = read(lambda db: nodes.states(db, node_readings.everyone(db)))
             excused = {name for name, (state, _) in before.items() if state.is_expected_away}
-            found = await poll(self.connection)
+            found = await poll(self.connection, self._last_status if is_routine and self._is_calm() else None)
             if found.best is None and any([await self._accept_certificate(one) for one in found.renewed]):
                 found = await poll(self.connection)
+            self._last_status = found.best.status if found.best is not None else None
             known = [one.name.lower() for one in self.connection.known.listed_last()]
             decide = partial(_after_poll, found=found, known=known, excused=excused, at=now())
             notes, old = [], read(node_readings.everyone)

@@ -15,6 +15,7 @@ from attrs import define, evolve, field, frozen
 
 from provd.absence import rollout
 from provd.cluster.credentials.passwords import ClusterPasswords
+from provd.cluster.status.shared_answers import one_dry_run
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.renewal import (
@@ -132,8 +133,9 @@ class ClusterRenewer:
         """
         if self.passwords.must_be_entered:
             raise Conflict("provd has no stored credentials for a cluster: run `provd cluster connect`")
-        survey = await self.survey()
-        return await self._check_each(self._in_order(survey, request, kind), request, kind, scheduled)
+        with one_dry_run():  # Each host is checked again when its turn comes.
+            survey = await self.survey()
+            return await self._check_each(self._in_order(survey, request, kind), request, kind, scheduled)
 
     async def _check_each(
         self, chosen: Sequence[Host], request: Request, kind: Kind, scheduled: bool

@@ -14,6 +14,7 @@ from typing import cast
 
 from httpx import (
     URL,
+    AsyncBaseTransport,
     AsyncClient,
     AsyncHTTPTransport,
     ConnectTimeout,
@@ -25,6 +26,7 @@ from httpx import (
     ReadError,
     ReadTimeout,
     RemoteProtocolError,
+    Request,
     Response,
     Timeout,
     WriteError,
@@ -89,13 +91,42 @@ def open_client(*, fingerprint: str | None = None, legacy_tls: bool = False) -> 
     `legacy_tls` is for the firmware of power devices. Intel AMT lacks secure renegotiation (RFC 5746), and
     its older versions have only RSA key exchange, which most builds of Python leave out.
     """
-    verify = ssl.create_default_context() if fingerprint is None else pinned_context(fingerprint)
+    transport: AsyncBaseTransport
+    if fingerprint is None:
+        transport = _SystemTrust(legacy_tls=legacy_tls)
+    else:
+        transport = _open_transport(pinned_context(fingerprint), legacy_tls=legacy_tls)
+    return AsyncClient(transport=transport, timeout=TIMEOUT, follow_redirects=False, trust_env=False)
+
+
+def _open_transport(verify: ssl.SSLContext, *, legacy_tls: bool) -> AsyncHTTPTransport:
     if legacy_tls:
         verify.options |= ssl.OP_NO_RENEGOTIATION | OP_LEGACY_SERVER_CONNECT
         verify.set_ciphers("DEFAULT")
     transport = AsyncHTTPTransport(verify=verify, limits=LIMITS, trust_env=False)
     transport._pool._network_backend = Connections()  # httpx 0.28 has no public option for it
-    return AsyncClient(transport=transport, timeout=TIMEOUT, follow_redirects=False, trust_env=False)
+    return transport
+
+
+class _SystemTrust(AsyncBaseTransport):
+    """Loads the system's authorities at the first request with TLS, because that blocks for up to 0.1 s."""
+
+    def __init__(self, *, legacy_tls: bool) -> None:
+        self._legacy_tls = legacy_tls
+        self._plain = _open_transport(ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT), legacy_tls=False)
+        self._secure: AsyncHTTPTransport | None = None
+
+    async def handle_async_request(self, request: Request) -> Response:
+        if request.url.scheme == "http":
+            return await self._plain.handle_async_request(request)
+        if self._secure is None:
+            self._secure = _open_transport(ssl.create_default_context(), legacy_tls=self._legacy_tls)
+        return await self._secure.handle_async_request(request)
+
+    async def aclose(self) -> None:
+        await self._plain.aclose()
+        if self._secure is not None:
+            await self._secure.aclose()
 
 
 async def find_untrusted(origin: str, *, legacy_tls: bool = False) -> str | None:

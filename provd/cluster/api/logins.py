@@ -16,6 +16,9 @@ from provd.system.http_client import AsyncClient, open_client
 KEPT_SECONDS = 60.0
 """A ticket is valid for two hours, but root's password can change."""
 
+TOKEN_KEPT_SECONDS = 3600.0
+"""A member checks the token in each request."""
+
 CLOSE_SECONDS = 1.0
 
 
@@ -25,7 +28,7 @@ class Login:
     """Address, port and fingerprint."""
     secret: Secret | ApiToken
     member: Member
-    at: float
+    until: float
 
 
 @define(eq=False)
@@ -48,7 +51,7 @@ class Logins:
 
     def last(self, address: str, port: int, fingerprint: str, secret: Secret | ApiToken) -> Member | None:
         """The member with this certificate, if it has recently accepted the password or token."""
-        self._kept = [one for one in self._kept if trio.current_time() - one.at < KEPT_SECONDS]
+        self._kept = [one for one in self._kept if trio.current_time() < one.until]
         place = (address, port, fingerprint)
         return next((one.member for one in self._kept if (one.place, one.secret) == (place, secret)), None)
 
@@ -63,11 +66,13 @@ class Logins:
         if fingerprint not in self._clients:
             self._clients[fingerprint] = open_client(fingerprint=fingerprint)
         member = Member.at(address, port, self._clients[fingerprint])
+        seconds = KEPT_SECONDS
         if isinstance(secret, ApiToken):
             ticket = self.stand_ins.get(secret.name)
             if ticket is None or not await member.use_stand_in(secret, ticket):
                 await member.use_token(secret)
+                seconds = TOKEN_KEPT_SECONDS
         else:
             await member.log_in(secret)
-        self._kept.append(Login((address, port, fingerprint), secret, member, trio.current_time()))
+        self._kept.append(Login((address, port, fingerprint), secret, member, trio.current_time() + seconds))
         return member

@@ -77,6 +77,12 @@ class ClusterStatus:
     """The config_version in corosync.conf, which grows with every change of members. 0 without a cluster."""
     nodes: tuple[NodeStatus, ...]
 
+    def is_like(self, other: "ClusterStatus | None") -> bool:
+        """The same member says the same. The order of the nodes can differ between two responses."""
+        if other is None or set(self.nodes) != set(other.nodes):
+            return False
+        return evolve(self, nodes=other.nodes) == other
+
 
 @frozen(kw_only=True)
 class ConfigNode:

@@ -6,10 +6,12 @@ The API is not enough: it lists bridges that are only configured, and counts the
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping
 from contextlib import AbstractAsyncContextManager
+from functools import partial
 
 import trio
 
 from provd.cluster.ssh.shell import shell
+from provd.cluster.status.shared_answers import once_per_dry_run
 from provd.domain.cluster.migration import Capacity, Processor
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.system.ssh import Session
@@ -38,16 +40,21 @@ async def read_capacities(
 ) -> Mapping[str, Capacity | str]:
     """`snippets` has the path of each one to look for. A text says why a node did not answer."""
     found: dict[str, Capacity | str] = {}
+    command = shell(_ASK, *sorted({*snippets.values(), *paths}))
+
+    async def look(node: str) -> str:
+        async with open_node(node) as session:
+            done = await session.run(command)
+        if done.exit_status != 0:
+            raise ClusterFailed(done.last_lines or "its reply is incomplete")
+        return done.stdout
 
     async def ask(node: str) -> None:
         found[node] = "no response"
         with trio.move_on_after(ASK_SECONDS):
             try:
-                async with open_node(node) as session:
-                    done = await session.run(shell(_ASK, *snippets.values(), *paths))
-                if done.exit_status != 0:
-                    raise ClusterFailed(done.last_lines or "its reply is incomplete")
-                found[node] = parse_capacity(done.stdout, snippets, paths)
+                output = await once_per_dry_run(("capacity", node, command), partial(look, node))
+                found[node] = parse_capacity(output, snippets, paths)
             except (ClusterFailed, SshFailed) as exc:
                 found[node] = str(exc)
 

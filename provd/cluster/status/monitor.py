@@ -29,6 +29,9 @@ from provd.system.ssh import connect
 SOON, EVERY = 3.0, 300.0
 """Seconds until the first check, and between checks. After an incomplete one, the next one is sooner."""
 
+EACH_NODE_EVERY = 3600.0
+"""Seconds for which periodic checks keep the release, processor, Ceph and certificate's end of each node."""
+
 AGAIN = 15.0
 """Seconds until a second check after an operation. The nodes publish the state of their guests every 10 s."""
 
@@ -84,6 +87,8 @@ class ClusterMonitor:
         self._fleet = fleet
         self._ssh_results: Mapping[str, SshFailed | None] | None = None
         self._pause = trio.CancelScope()
+        self._each_node_at = -math.inf
+        """When a periodic check has to ask each node again."""
         self._reported: Mapping[str, tuple[str, str]] = {}
         """The problems in the activity log that have not ended, as `troubles` returns them."""
 
@@ -119,7 +124,7 @@ class ClusterMonitor:
             before = self._fleet.store.read_cached(departures.affected)
             is_early = trio.current_time() < again_at
             if not self.busy:
-                snapshot = await self.look()
+                snapshot = await self.look(is_routine=True)
                 failures = 0 if snapshot.complete else failures + 1
                 if self._learn and snapshot.survey is not None and snapshot.survey.cluster is not None:
                     await self._learn(snapshot.survey.cluster)
@@ -127,10 +132,12 @@ class ClusterMonitor:
             deadline = min(trio.current_time() + pause, again_at if is_early else math.inf)
             with trio.move_on_at(deadline) as self._pause:
                 await self._members_changed(before)
+                self._each_node_at = -math.inf
                 again_at = trio.current_time() + AGAIN
 
     def hurry(self) -> None:
         """End the pause before the next periodic check."""
+        self._each_node_at = -math.inf
         self._pause.cancel(reason="a node went offline or came back")
 
     async def _members_changed(self, before: frozenset[str]) -> None:
@@ -143,9 +150,9 @@ class ClusterMonitor:
             before = changing
             await changed.wait()
 
-    async def look(self, *, check_ssh: bool = False) -> ClusterSnapshot:
+    async def look(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterSnapshot:
         """Run `examine` and report changes in the activity log."""
-        snapshot = await self.examine(check_ssh=check_ssh)
+        snapshot = await self.examine(check_ssh=check_ssh, is_routine=is_routine)
         await self._report(snapshot)
         survey = snapshot.survey
         if survey is not None and survey.cluster is not None and survey.cluster.quorate:
@@ -154,14 +161,14 @@ class ClusterMonitor:
                 await self._fleet.change(lambda change: guest_tasks.drop_settled(change.db, guests, at))
         return snapshot
 
-    async def examine(self, *, check_ssh: bool = False) -> ClusterSnapshot:
+    async def examine(self, *, check_ssh: bool = False, is_routine: bool = False) -> ClusterSnapshot:
         """Check the cluster, and with `check_ssh` also SSH on every member. Waits for a running check.
 
         Safe to cancel.
         """
         async with self.lock:
             changing = self._fleet.store.read(departures.changing)
-            survey, failure = await self._survey()
+            survey, failure = await self._survey(is_routine=is_routine)
             changing |= self._fleet.store.read(departures.changing)
             if survey is not None and survey.cluster and survey.cluster.with_off(changing).is_frozen:
                 changing = frozenset()  # The operations do not explain why there is no quorum.
@@ -201,12 +208,15 @@ class ClusterMonitor:
             f"set {name} to it, and restart provd.",
         )
 
-    async def _survey(self) -> tuple[Survey | None, str]:
+    async def _survey(self, *, is_routine: bool) -> tuple[Survey | None, str]:
         if not self.can_check:
             return None, ""
+        earlier = self.last.survey if self.last is not None else None
+        if not is_routine or trio.current_time() >= self._each_node_at:
+            earlier, self._each_node_at = None, trio.current_time() + EACH_NODE_EVERY
         with trio.move_on_after(SURVEY_SECONDS):
             try:
-                return await self._connection.survey(), ""
+                return await self._connection.survey(earlier=earlier), ""
             except ClusterFailed as exc:
                 return None, str(exc)
         return None, f"it did not respond within {SURVEY_SECONDS:.0f} s"

@@ -4,7 +4,7 @@ Members, votes and the release are required. Other data can be inaccessible beca
 older release, or an offline node. It is then None, and `unseen` has the reason.
 """
 
-from collections.abc import Awaitable, Callable, Collection
+from collections.abc import Awaitable, Callable, Collection, Mapping
 from contextlib import suppress
 from datetime import UTC, datetime
 from functools import partial
@@ -14,10 +14,11 @@ from urllib.parse import quote
 import trio
 from attrs import Factory, define
 
-from provd.cluster.api.member import Member
+from provd.cluster.api.member import ClusterStatus, Member
 from provd.cluster.api.responses import MemberRefused, parse
 from provd.cluster.status import survey_parse
-from provd.cluster.status.ceph_nodes import find_ceph_nodes
+from provd.cluster.status.ceph_nodes import CephNodes, find_ceph_nodes
+from provd.cluster.status.shared_answers import SharedAnswers
 from provd.domain.cluster.cluster import (
     Certificate,
     Cluster,
@@ -39,13 +40,24 @@ AT_ONCE = 3
 """Parallel requests to one member. Its API has three workers, which also serve others."""
 
 
-async def survey(member: Member) -> Survey:
-    """Raises `ClusterFailed` if the members, their votes or the release are inaccessible. Safe to cancel."""
-    status, configured = await member.status(), await member.config_nodes()
+async def survey(
+    member: Member,
+    status: ClusterStatus | None = None,
+    fingerprints: Mapping[str, str] | None = None,
+    earlier: Survey | None = None,
+) -> Survey:
+    """Raises `ClusterFailed` if the members, their votes or the release are inaccessible. Safe to cancel.
+
+    `status` and `fingerprints` are what `member` has just said. If nothing suggests a change since
+    `earlier`, the single nodes are not asked again.
+    """
+    status, permissions = status or await member.status(), SharedAnswers()
+    configured = await member.config_nodes()
     release = parse(survey_parse.VersionRow, await member.get("/version"), f"{member.name}/version").version
     read = Reader(member)
     qdevice = await read.field("qdevice_votes", partial(read_qdevice, member, len(status.nodes)))
-    guests = await read.field("guests", partial(read_guests, member))
+    guests = await read.field("guests", partial(read_guests, member, permissions))
+    cluster = survey_parse.parse_cluster(status, configured, qdevice or (0, True))
     found: dict[str, Any] = {}
 
     async def note(field: str, work: Callable[[], Awaitable[object]]) -> None:
@@ -54,36 +66,42 @@ async def survey(member: Member) -> Survey:
     certificates: dict[str, Certificate] = {}
     releases = {member.node_name: release} if member.node_name else {}
     processors: dict[str, Processor] = {}
-    fingerprints = await read.field("certificates", member.fingerprints) or {}
+    fingerprints = fingerprints or await read.field("certificates", member.fingerprints) or {}
+    kept = earlier if earlier is not None and _still_holds(earlier, cluster, release, fingerprints) else None
     async with trio.open_nursery() as nursery:
         works: dict[str, Callable[[], Awaitable[object]]] = {
             "ha_services": partial(read_ha_services, member),
             "ha_maintenance": partial(read_ha_maintenance, member),
             "ha_rules": partial(read_ha_rules, member),
-            "replication": partial(read_replication, member, guests or ()),
-            "storages": partial(read_storages, member),
+            "replication": partial(read_replication, member, guests or (), permissions),
+            "storages": partial(read_storages, member, permissions),
             "tasks": partial(read_tasks, member, [node.name for node in status.nodes if node.online]),
-            "ceph_nodes": partial(find_ceph_nodes, member, status),
         }
+        if kept is None:
+            works["ceph_nodes"] = partial(find_ceph_nodes, member, status)
         for field, work in works.items():
             nursery.start_soon(note, field, work)
         for node in status.nodes:
             listed = fingerprints.get(node.name, "")
             if listed:
                 certificates[node.name] = Certificate(node=node.name, fingerprint=listed)
-            if node.online:
+            if node.online and kept is None:
                 nursery.start_soon(read_certificate, read, node.name, listed, certificates)
                 nursery.start_soon(read_processor, read, node.name, processors)
                 if node.name not in releases:
                     nursery.start_soon(read_release, read, node.name, releases)
     if found["ha_maintenance"] is not None:  # HA also keeps the requests of removed nodes
         found["ha_maintenance"] &= {node.name for node in status.nodes}
-    ceph = found.pop("ceph_nodes")
+    ceph = found.pop("ceph_nodes", None)
+    if kept is not None:
+        certificates = {one.node: one for one in kept.certificates}
+        releases, processors = dict(kept.releases), dict(kept.processors)
+        ceph = CephNodes(kept.ceph_nodes) if kept.ceph_nodes is not None else None
     return Survey(
         at=datetime.now(UTC),
         asked=f"{member.node_name} ({member.name.rpartition(':')[0]})",
         release=release,
-        cluster=survey_parse.parse_cluster(status, configured, qdevice or (0, True)),
+        cluster=cluster,
         guests=guests,
         ceph_nodes=ceph.names if ceph is not None else None,
         ceph_unread=ceph.unread if ceph is not None else {},
@@ -96,9 +114,26 @@ async def survey(member: Member) -> Survey:
     )
 
 
-async def read_cluster(member: Member) -> Cluster | None:
+def _still_holds(
+    earlier: Survey, cluster: Cluster | None, release: str, fingerprints: Mapping[str, str]
+) -> bool:
+    """Different releases mean that an update is under way."""
+    return (
+        not (earlier.unseen or earlier.ceph_unread)
+        and _online(earlier.cluster) == _online(cluster)
+        and set(earlier.releases.values()) == {release}
+        and {one.node: one.fingerprint for one in earlier.certificates} == fingerprints
+    )
+
+
+def _online(cluster: Cluster | None) -> Mapping[str, bool]:
+    return {node.name: node.online for node in cluster.nodes} if cluster is not None else {}
+
+
+async def read_cluster(member: Member, status: ClusterStatus | None = None) -> Cluster | None:
     """Only members and votes; None without a cluster. Raises `ClusterFailed`."""
-    status, configured = await member.status(), await member.config_nodes()
+    status = status or await member.status()
+    configured = await member.config_nodes()
     return survey_parse.parse_cluster(status, configured, await read_qdevice(member, len(status.nodes)))
 
 
@@ -128,12 +163,17 @@ def asked(member: Member, path: str) -> str:
     return f"{member.name}{path}"
 
 
-async def read_all_of(member: Member, path: str, privilege: str, root: str) -> object:
-    """Read a path that silently omits what the user may not see. Raises `MemberRefused` then."""
+async def read_all_of(
+    member: Member, path: str, privilege: str, root: str, shared: SharedAnswers | None
+) -> object:
+    """Read a path that silently omits what the user may not see. Raises `MemberRefused` then.
+
+    With `shared`, the reads of one survey ask for the permissions once.
+    """
     data = await member.get(path)
     if not member.is_root:
         permissions = "/access/permissions"
-        granted = await member.get(permissions)
+        granted = await (shared or SharedAnswers()).get(permissions, partial(member.get, permissions))
         if not survey_parse.is_complete_list(granted, privilege, root, asked(member, permissions)):
             raise MemberRefused(
                 f"{member.user} does not have {privilege} on {root} with propagation, so {path} may be "
@@ -148,9 +188,10 @@ async def read_qdevice(member: Member, nodes: int) -> tuple[int, bool]:
     return survey_parse.parse_qdevice(await member.get(path), nodes, asked(member, path))
 
 
-async def read_guests(member: Member) -> tuple[Guest, ...]:
+async def read_guests(member: Member, shared: SharedAnswers | None = None) -> tuple[Guest, ...]:
     path = "/cluster/resources?type=vm"
-    return survey_parse.parse_guests(await read_all_of(member, path, "VM.Audit", "/vms"), asked(member, path))
+    data = await read_all_of(member, path, "VM.Audit", "/vms", shared)
+    return survey_parse.parse_guests(data, asked(member, path))
 
 
 async def read_online_nodes(member: Member) -> tuple[survey_parse.NodeRow, ...]:
@@ -163,15 +204,17 @@ async def read_disks(member: Member, node: str) -> tuple[Disk, ...]:
     return survey_parse.parse_disks(await member.get(path), asked(member, path))
 
 
-async def read_replication(member: Member, guests: tuple[Guest, ...]) -> tuple[ReplicationJob, ...]:
+async def read_replication(
+    member: Member, guests: tuple[Guest, ...], shared: SharedAnswers | None = None
+) -> tuple[ReplicationJob, ...]:
     path = "/cluster/replication"
-    data = await read_all_of(member, path, "VM.Audit", "/vms")
+    data = await read_all_of(member, path, "VM.Audit", "/vms", shared)
     return survey_parse.parse_replication(data, guests, asked(member, path))
 
 
-async def read_storages(member: Member) -> tuple[Storage, ...]:
+async def read_storages(member: Member, shared: SharedAnswers | None = None) -> tuple[Storage, ...]:
     path = "/storage"
-    data = await read_all_of(member, path, "Datastore.Audit", "/storage")
+    data = await read_all_of(member, path, "Datastore.Audit", "/storage", shared)
     return survey_parse.parse_storages(data, asked(member, path))
 
 

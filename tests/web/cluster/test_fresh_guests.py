@@ -18,7 +18,7 @@ async def test_two_checks_follow_a_recovery_of_guests(
     """Proxmox VE can still list a guest as stopped in the first one, and in one that is hurried."""
     looks, may_answer = [], trio.Event()
 
-    async def look(self):
+    async def look(self, *, is_routine):
         looks.append(trio.current_time())
         await may_answer.wait()
         return monitor.ClusterSnapshot(at=None, survey=None, failure="", checks=())

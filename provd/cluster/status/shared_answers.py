@@ -1,0 +1,51 @@
+"""Lets the checks of one dry run share what they read about the whole cluster.
+
+Only the task that enters `one_dry_run`, and those that it starts, see the answers. An operation that runs
+at the same time, or afterwards, reads everything itself.
+"""
+
+from collections import defaultdict
+from collections.abc import Awaitable, Callable, Hashable, Iterator
+from contextlib import contextmanager
+from contextvars import ContextVar
+from typing import TypeVar, cast
+
+import trio
+from attrs import define, field
+
+T = TypeVar("T")
+
+
+@define(eq=False)
+class SharedAnswers:
+    is_open: bool = field(init=False, default=True)
+    _found: dict[Hashable, object] = field(init=False, factory=dict)
+    _asking: dict[Hashable, trio.Lock] = field(init=False, factory=lambda: defaultdict(trio.Lock))
+
+    async def get(self, question: Hashable, ask: Callable[[], Awaitable[T]]) -> T:
+        """If `ask` raises or is cancelled, the next caller asks again."""
+        async with self._asking[question]:
+            if question not in self._found:
+                self._found[question] = await ask()
+            return cast("T", self._found[question])
+
+
+_DRY_RUN: ContextVar[SharedAnswers | None] = ContextVar("answers of a dry run", default=None)
+
+
+@contextmanager
+def one_dry_run() -> Iterator[None]:
+    """Nothing inside may change the cluster or start an operation."""
+    answers = SharedAnswers()
+    token = _DRY_RUN.set(answers)
+    try:
+        yield
+    finally:
+        answers.is_open = False  # A task in an outer nursery keeps its copy of the context.
+        _DRY_RUN.reset(token)
+
+
+async def once_per_dry_run(question: Hashable, ask: Callable[[], Awaitable[T]]) -> T:
+    """Outside of a dry run, it always asks. `question` has everything on which the answer depends."""
+    answers = _DRY_RUN.get()
+    return await (answers.get(question, ask) if answers is not None and answers.is_open else ask())

@@ -1,0 +1,43 @@
+"""In the dry run of a rollout, a node is not asked once more for each other node."""
+
+from contextlib import asynccontextmanager
+
+from cluster.traffic import counting
+from deploy.lab.cluster.state import Guest
+from deploy.lab.machine.packages import KERNEL, offer_updates
+from endtoend.world import open_world
+from provd.config.provisioning import load_config
+from provd.domain.operations import Kind
+from provd.operations.start_update import ClusterUpdateRequest
+from provd.wiring import open_parts
+from web.page_lab import register
+
+
+@asynccontextmanager
+async def connected(directory, size):
+    """Each node is a host with a guest on a local disk, and needs a restart. provd has a token and a key."""
+    async with open_world(directory, members=size, trusted=True) as world:
+        world.configure(lambda document: document["credentials"].pop("cluster_password_file"))
+        with world.cluster.edit() as state:
+            state.storages[0].content += ",images"
+            for vmid, name in enumerate(world.members, 101):
+                disk = f"local:{vmid}/vm-{vmid}-disk-0.qcow2,size=1G"
+                state.guests.append(Guest(vmid=vmid, node=name, config={"scsi0": disk}))
+        async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
+            for number, member in enumerate(world.members.values(), 1):
+                offer_updates(member.root, KERNEL)
+                await register(parts, member.name, number, "nuc")
+            await parts.cluster_connection.survey()
+            yield parts
+
+
+async def test_the_checks_of_an_update_share_their_answers(tmp_path):
+    async with connected(tmp_path, 3) as parts:
+        with counting() as traffic:
+            found = await parts.cluster_renewer.check(ClusterUpdateRequest(), Kind.UPDATE)
+        assert [report.outlook.restarts for report, _ in found] == [True] * 3
+        assert not any(facts.survey.asked.startswith(facts.name) for _, facts in found)
+        assert traffic.requests["/cluster/tasks"] == 2, (
+            "the second survey is for the node that gave the first"
+        )
+        assert traffic.logins.total() <= 7 * 3 + 2
