@@ -41,6 +41,7 @@ from provd.system import certificate, local_socket, systemd
 from provd.system.http_client import open_client
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
+from provd.web.hosts.health import findings_of
 from provd.web.http import first_access, image_server, server
 from provd.web.http.tls import https_context, own_certificate
 from provd.web.service.running import what_runs
@@ -124,6 +125,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         services.start_soon(running, "the watch of the pools", parts.node_watch.serve_pools)
         services.start_soon(running, "the renewal of the API token", parts.own_token.serve)
         services.start_soon(running, "the notifications", parts.notifier.serve)
+        services.start_soon(running, "the alarms", partial(parts.judge.serve, partial(findings_of, parts)))
         member_hardware = MemberHardware(parts.fleet, parts.cluster_connection)
         services.start_soon(running, "the hardware check", member_hardware.serve)
         services.start_soon(running, "the copies of provd", parts.recovery.copies.serve)

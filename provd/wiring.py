@@ -34,6 +34,7 @@ from provd.doctor.sealed_values import SealedValues
 from provd.doctor.storage import KnownImage
 from provd.domain.operations import Kind
 from provd.domain.text.secrets import Secret
+from provd.health.judge import Judge
 from provd.health.watch import NodeWatch
 from provd.images.downloads import Downloads
 from provd.images.files import ImageFiles
@@ -115,6 +116,7 @@ from provd.system.keys import Seal, load_master_key
 from provd.system.loop_delay import LoopDelay
 from provd.updates.pending import PendingUpdates
 from provd.web.daemon_parts import Parts
+from provd.web.service.alarms import connect_alarms
 
 WRITE_SECONDS = 5.0
 """Time to save pending activity rows at shutdown."""
@@ -308,7 +310,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 config=config, access=access, connection=connection, member_keys=member_keys, fleet=fleet
             )
             contents = Contents(config, environ, settings, server_types, notifier, access, store, seal)
-            yield Parts(
+            node_watch = NodeWatch(fleet=fleet, connection=connection, admin=admin, monitor=monitor)
+            parts = Parts(
                 config=config,
                 settings=settings,
                 server_types=server_types,
@@ -375,7 +378,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 passwords=passwords,
                 cluster_connection=connection,
                 cluster_monitor=monitor,
-                node_watch=NodeWatch(fleet=fleet, connection=connection, admin=admin, monitor=monitor),
+                node_watch=node_watch,
+                judge=Judge(fleet, node_watch.reports),
                 member_machines=member_machines,
                 cluster_access=access,
                 own_token=own_token,
@@ -419,6 +423,8 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 loop_delay=LoopDelay(),
                 notifier=notifier,
             )
+            connect_alarms(parts)
+            yield parts
         with trio.move_on_after(WRITE_SECONDS):
             await trail.discovered_machines.write()
             await fleet.write_pending()

@@ -115,6 +115,10 @@ notify:
   #  webhook: https://automation.example.org/hooks/provd
   #  secret_file: webhook-secret
 
+# provd calls this URL of Healthchecks or Uptime Kuma every five minutes while it can work.
+heartbeat:
+  #url: https://healthchecks.example.org/ping/UUID
+
 # Defaults for new hosts. The options of a host and of its server type override them.
 install:
   #domain: home.arpa

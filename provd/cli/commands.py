@@ -23,6 +23,7 @@ from provd.domain.errors import ConfigError, ProvdError, leaves_of
 
 SOURCES = {
     "status": "status:status",
+    "attention": "members.attention:attention",
     "host": "hosts:host",
     "host edit": "edit_host:edit",
     "host inspect": "onboarding.inspection:inspect",

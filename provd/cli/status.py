@@ -46,6 +46,7 @@ def status(client: Client, output: str) -> None:
                 "hosts": hosts or "none yet",
                 "next step": f"{step['title']}: {step['command']}" if step else "",
                 "network boot": POSTPONED if guide.get("postponed") else "",
+                "accepted": ", ".join(one["id"] for one in found.get("health", {}).get("accepted", ())),
                 "rollout": described(renewal) if (renewal := found.get("renewal")) else "",
             }
         )
@@ -62,6 +63,8 @@ def status(client: Client, output: str) -> None:
         if found["problems"]:
             click.echo()
             print_checks(found["problems"])
+        if lasting := [one["id"] for one in attention if one.get("can_accept")]:
+            click.echo(f"\nTo live with a condition: provd attention accept ID\nIDs: {', '.join(lasting)}")
     if found["result"] == "blocked":
         raise click.exceptions.Exit(Blocked.exit_code)
 

@@ -1,4 +1,4 @@
-"""The targets under `notify` in provisioning.yaml."""
+"""The targets under `notify`, and the `heartbeat`, in provisioning.yaml."""
 
 from collections.abc import Iterator
 from pathlib import Path
@@ -39,3 +39,9 @@ class NotifyTarget:
             url_file=self.url_file and directory / self.url_file,
             secret_file=self.secret_file and directory / self.secret_file,
         )
+
+
+@frozen(kw_only=True)
+class HeartbeatSection:
+    url: Annotated[Secret, webhook_url] | None = None
+    """provd calls it while it can work. It contains a token."""

@@ -42,7 +42,7 @@ from provd.config.fields import (
     show_duration,
     user_name,
 )
-from provd.config.notify import NotifyTarget
+from provd.config.notify import HeartbeatSection, NotifyTarget
 from provd.config.yaml_file import Document
 from provd.domain.errors import ConfigError, Invalid, Problem
 from provd.domain.hosts import IPAddress, parse_file_name
@@ -262,8 +262,8 @@ class NewMachines(StrEnum):
 
 @define(kw_only=True)
 class Config:
-    """`Settings` replaces `install`, `credentials`, `identity` and `notify` while the daemon runs. Read
-    them when they are needed, and keep no copy."""
+    """`Settings` replaces `install`, `credentials`, `identity`, `notify` and `heartbeat` while the daemon
+    runs. Read them when they are needed, and keep no copy."""
 
     server: ServerSection
     https: HttpsSection = field(factory=HttpsSection)
@@ -273,6 +273,7 @@ class Config:
     infrastructure: InfrastructureSection = field(factory=InfrastructureSection)
     install: InstallSection = field(factory=InstallSection)
     notify: Mapping[Annotated[str, target_name], NotifyTarget] = MappingProxyType({})
+    heartbeat: HeartbeatSection = field(factory=HeartbeatSection)
     ssh: SshSection = field(factory=SshSection)
     paths: PathsSection = field(factory=PathsSection)
     deadlines: Deadlines = field(factory=Deadlines)

@@ -375,6 +375,8 @@ class Activity:
     operation_id: OperationId | None = None
     before: State | None = None
     after: State | None = None
+    concern: str = ""
+    """The ID of the concern that it is about."""
 
 
 @frozen(kw_only=True)
@@ -388,3 +390,4 @@ class NewActivity:
     operation_id: OperationId | None = None
     before: State | None = None
     after: State | None = None
+    concern: str = ""

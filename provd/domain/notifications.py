@@ -52,6 +52,9 @@ TOPICS: Mapping[Event, Topic] = {
     Event.CLUSTER_TOKEN_NOT_RENEWED: Topic.ATTENTION,
     Event.RECOVERY_OVERDUE: Topic.ATTENTION,
     Event.RECOVERY_LOCKED_OUT: Topic.ATTENTION,
+    Event.CONCERN_BEGAN: Topic.ATTENTION,
+    Event.CONCERN_WORSE: Topic.ATTENTION,
+    Event.CONCERN_ENDED: Topic.ATTENTION,
     Event.HOST_OTHER_MACHINE: Topic.IDENTITY,
     Event.HOST_SECOND_MACHINE: Topic.IDENTITY,
     Event.HOST_HARDWARE_CHANGED: Topic.HARDWARE,
@@ -59,6 +62,22 @@ TOPICS: Mapping[Event, Topic] = {
     Event.CLUSTER_UPDATES_PENDING: Topic.UPDATES,
 }
 """Nobody is notified about other events."""
+
+ENDS = frozenset({Event.NODE_BACK, Event.NODE_WHOLE, Event.CONCERN_ENDED})
+_WITHOUT_CONCERN = frozenset(
+    {
+        Event.CLUSTER_RENEWAL_PAUSED,
+        Event.CLUSTER_TOKEN_NOT_RENEWED,
+        Event.HOST_POWER_OFF_NEEDED,
+        Event.SELFTEST_MACHINE_LEFT,
+        Event.UPDATE_FELL_BACK,
+    }
+)
+
+
+def expires(event: Event) -> bool:
+    """Whether it is no news later: it is a success, or a concern says whether its problem still exists."""
+    return TOPICS[event] in (Topic.READY, Topic.ATTENTION) and event not in ENDS | _WITHOUT_CONCERN
 
 
 def target_name(text: str) -> str:

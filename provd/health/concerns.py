@@ -59,6 +59,10 @@ class Concern:
     def id(self) -> str:
         return f"{self.name}:{self.subject}" if self.subject else self.name
 
+    @property
+    def remedy(self) -> str:
+        return self.check.advice if self.check is not None and self.check.advice else self.action.in_words
+
 
 @frozen(kw_only=True)
 class Unseen:
@@ -73,6 +77,7 @@ Finding = Concern | Unseen
 
 
 CHECK_CLUSTER = Action(label="Check the cluster", href="/cluster", command="provd cluster check")
+CHECK_PROVD = Action(label="Check provd", href="/doctor", command="provd doctor")
 
 
 def on_page(host: Host, label: str, command: str, part: str = "", advice: str = "") -> Action:
@@ -101,7 +106,7 @@ def lacks_only_quorum(readings: Collection[Reading]) -> bool:
     return bool(readings) and all(one.contact is Contact.ONLINE and not one.quorate for one in readings)
 
 
-def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
+def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
     """The failure of an operation explains more than the absence of its node, so that one is left out."""
     troubled = [one for one in reports if one.health.is_trouble]
     for contact in (Contact.SILENT, Contact.UNKNOWN):
@@ -121,12 +126,17 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Concern]:
         message = "The cluster has no quorum: no guest can start, and its configuration is read-only."
         if has_old_list:
             message = "No node that provd reaches has quorum, so no guest can start on those."
-        yield Concern(name="quorum", message=message, action=CHECK_CLUSTER, is_urgent=True)
+        # The notification of the last missing node says so, unless a maintenance has taken the last vote.
+        is_told = any(one.announced for one in readings) and Status.MAINTENANCE not in away
+        event = None if is_told else Event.CONCERN_BEGAN
+        yield Concern(name="quorum", message=message, action=CHECK_CLUSTER, is_urgent=True, event=event)
+    elif readings and not any(one.contact is Contact.ONLINE and one.quorate for one in readings):
+        yield Unseen(name="quorum")
 
 
 def outdated(reason: str) -> Concern:
-    message = f"A node has changed, but provd cannot save that, so the health here is outdated: {reason}."
-    return Concern(name="outdated", message=message, action=CHECK_CLUSTER, is_urgent=True)
+    message = f"provd still watches the nodes, but cannot save what it sees: {reason}."
+    return Concern(name="outdated", message=message, action=CHECK_PROVD, is_urgent=True)
 
 
 def _of_node(report: NodeReport) -> Concern:
@@ -137,8 +147,15 @@ def _of_node(report: NodeReport) -> Concern:
         action = on_page(host, "Show the node", "show", advice=REPLACE_DISK)
     else:
         action = CHECK_CLUSTER
+    # The watch notifies a node that is missing or degraded.
+    is_unread = reading.contact is Contact.ONLINE and status is Status.UNKNOWN
+    is_removed = reading.contact is Contact.UNLISTED and reading.announced is None
     return Concern(
         name=status,
+        subject=report.name,
+        can_accept=is_unread,
+        event=Event.CONCERN_BEGAN if is_unread or is_removed else None,
+        grace=timedelta(hours=1),
         message=report.health.message,
         action=action,
         host=host,
@@ -152,12 +169,13 @@ def _of_all(reports: Collection[NodeReport]) -> Concern:
     first = max(reports, key=lambda one: one.saved_at.timestamp() if one.saved_at else 0)
     if first.reading.contact is Contact.UNKNOWN:
         message = f"provd cannot check the nodes: {first.reading.refusal}."
-        return Concern(name=Status.UNKNOWN, message=message, action=CHECK_CLUSTER, report=first)
+        return Concern(name=Status.UNKNOWN, message=message, action=CHECK_CLUSTER, report=first, event=None)
     return Concern(
         name=Status.OFFLINE,
         message=f"None of the {len(reports)} nodes answers. Check their power, and provd's network.",
         action=way_back(first.host, Contact.SILENT),
         host=first.host,
         report=first,
+        event=None,
         is_urgent=True,
     )

@@ -64,9 +64,9 @@ def _was_erased(db: Db, host: Host) -> bool:
     return host.state is State.REGISTERED and operations.last_kind(db, host.id) is Kind.WIPE
 
 
-def reports(db: Db) -> Mapping[str, NodeReport]:
+def reports(db: Db, unsaved: Mapping[str, Reading] | None = None) -> Mapping[str, NodeReport]:
     """By name. Cheap enough for each change of the database."""
-    found = states(db, node_readings.everyone(db))
+    found = states(db, node_readings.everyone(db) if unsaved is None else unsaved)
     return {name: _report(db, state, host) for name, (state, host) in found.items()}
 
 

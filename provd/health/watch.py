@@ -1,6 +1,6 @@
 """Looks at the nodes often enough to notice a dead one within two minutes, and reports each change once."""
 
-from collections.abc import Collection, Iterator, Mapping
+from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import suppress
 from datetime import datetime, timedelta
 from functools import partial
@@ -16,7 +16,7 @@ from provd.cluster.ssh.member_keys import reported_keys
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import ClusterFailed, SshFailed, StoreError
-from provd.domain.health import Contact, Reading, Status, health_of
+from provd.domain.health import Contact, Health, Reading, Status, health_of
 from provd.domain.hosts import Host
 from provd.domain.text.wording import duration
 from provd.health import nodes
@@ -37,6 +37,8 @@ POOLS_SOON, POOLS_EVERY = 60.0, 600.0
 AT_ONCE = 4
 
 Note = tuple[Event, Level, str]
+Decide = Callable[[Db, Mapping[str, Reading]], tuple[dict[str, Reading], list[NewActivity]]]
+"""From the readings so far, it makes the new ones and their activity rows."""
 
 
 @define(kw_only=True, eq=False)
@@ -51,6 +53,46 @@ class NodeWatch:
     """The nodes whose pools could not be read last time."""
     unsaved: str | None = field(init=False, default=None)
     """Why the last look could not be saved, if it could not. The stored health is outdated then."""
+    _in_memory: Mapping[str, Reading] | None = field(init=False, default=None)
+    """The readings that could not be saved."""
+    _recording: trio.Lock = field(init=False, factory=trio.Lock)
+
+    def reports(self) -> Mapping[str, nodes.NodeReport]:
+        """They are current also while the database cannot be written."""
+        if self._in_memory is None:
+            return self.fleet.store.read_cached(nodes.reports)
+        return self.fleet.store.read(partial(nodes.reports, unsaved=self._in_memory))
+
+    def standing(self) -> Iterator[NewActivity]:
+        """What was notified and still holds, for a target that has missed it."""
+        for name, one in self.reports().items():
+            if one.reading.announced is not None and one.health.is_trouble:
+                yield _activity(name, one.host, _missed(one.host, one.reading, one.health))
+            yield from (
+                _activity(name, one.host, note) for note in _pool_notes(name, (), one.reading.degraded)
+            )
+
+    def _readings(self, db: Db) -> Mapping[str, Reading]:
+        return node_readings.everyone(db) if self._in_memory is None else self._in_memory
+
+    async def _record(self, decide: Decide) -> list[NewActivity]:
+        """In the database, or else in memory."""
+        async with self._recording:
+            read = self.fleet.store.read
+            old = read(self._readings)
+            new, notes = read(lambda db: decide(db, old))
+            if new == old and self._in_memory is None:  # Each write is an fsync.
+                return []
+            try:
+                await self.fleet.write_pending()  # Older rows come first.
+                notes = await self.fleet.change(lambda change: _write(change, *decide(change.db, old)))
+            except StoreError as exc:
+                self.unsaved, self._in_memory = str(exc), new
+                for note in notes:
+                    self.fleet.note_soon(note)
+            else:
+                self.unsaved = self._in_memory = None
+            return notes
 
     async def serve(self) -> None:
         """Until cancelled. After an operation it looks at once, because its node may be back."""
@@ -95,8 +137,7 @@ class NodeWatch:
         async with self._looking:
             read = self.fleet.store.read
             if not self.monitor.can_check:
-                if read(node_readings.everyone):
-                    await self.fleet.change(lambda change: node_readings.replace_all(change.db, {}))
+                await self._record(lambda _db, _old: ({}, []))
                 return False
             # An operation can end while the answer about its node is on the way.
             before = read(lambda db: nodes.states(db, node_readings.everyone(db)))
@@ -107,14 +148,9 @@ class NodeWatch:
             self._last_status = found.best.status if found.best is not None else None
             known = [one.name.lower() for one in self.connection.known.listed_last()]
             decide = partial(_after_poll, found=found, known=known, excused=excused, at=now())
-            notes, old = [], read(node_readings.everyone)
-            try:
-                if (new := read(decide)[0]) != old:  # Each write is an fsync.
-                    notes = await self.fleet.change(lambda change: _write(change, *decide(change.db)))
-            except StoreError as exc:
-                self.unsaved = str(exc)
-                return False
-            self.unsaved = None
+            old = read(self._readings)
+            notes = await self._record(decide)
+            new = read(self._readings)
             is_seen = any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
             return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(new.values())
 
@@ -146,7 +182,7 @@ class NodeWatch:
             is_first_failure = isinstance(found, str) and name not in self._pool_failures
             (self._pool_failures.add if isinstance(found, str) else self._pool_failures.discard)(name)
             if not is_first_failure:
-                await self.fleet.change(lambda one: _write(one, *_after_pools(one.db, name, found, one.at)))
+                await self._record(partial(_after_pools, name=name, found=found, at=now()))
 
         if self.admin.key is not None:
             states = self.fleet.store.read(lambda db: nodes.states(db, node_readings.everyone(db)))
@@ -163,15 +199,29 @@ def _write(change: Change, readings: Mapping[str, Reading], notes: list[NewActiv
     return notes
 
 
-def _activity(host: Host | None, note: Note) -> NewActivity:
+def _activity(name: str, host: Host | None, note: Note) -> NewActivity:
     event, level, message = note
-    return NewActivity(event=event, level=level, message=message, host_id=host.id if host else None)
+    about = Status.DEGRADED if event in (Event.NODE_DEGRADED, Event.NODE_WHOLE) else Status.OFFLINE
+    host_id = host.id if host else None
+    return NewActivity(event=event, level=level, message=message, host_id=host_id, concern=f"{about}:{name}")
+
+
+def _missed(host: Host | None, reading: Reading, health: Health) -> Note:
+    event = Event.NODE_OFFLINE if health.status is Status.OFFLINE else Event.NODE_UNCHECKED
+    quorum = "" if reading.quorate else " No node that provd reaches has quorum."
+    return event, Level.WARNING, f"{health.message}{quorum} {way_back(host, reading.contact).in_words}"
 
 
 def _after_poll(
-    db: Db, *, found: Poll, known: Collection[str], excused: Collection[str], at: datetime
+    db: Db,
+    old: Mapping[str, Reading],
+    *,
+    found: Poll,
+    known: Collection[str],
+    excused: Collection[str],
+    at: datetime,
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
-    old, best = node_readings.everyone(db), found.best
+    best = found.best
     listed = [node.name.lower() for node in best.status.nodes] if best is not None else known
     seen = {name: _seen(name, old.get(name, Reading()), found, at) for name in sorted({*old, *listed})}
     readings, notes = {}, []
@@ -184,15 +234,15 @@ def _after_poll(
         is_missed = not is_online and not reading.expected
         if is_online and before is not None and before.announced is not None:
             away = duration(abs(at - (before.away_since or at)).total_seconds())
-            notes.append(_activity(host, (Event.NODE_BACK, Level.INFO, f"{name} is back after {away}.")))
+            notes.append(
+                _activity(name, host, (Event.NODE_BACK, Level.INFO, f"{name} is back after {away}."))
+            )
             reading = evolve(reading, announced=None)
         elif is_missed and was_missed and _is_news(reading, health.status, at):
-            event = Event.NODE_OFFLINE if health.status is Status.OFFLINE else Event.NODE_UNCHECKED
-            message = f"{health.message} {way_back(host, reading.contact).in_words}"
-            notes.append(_activity(host, (event, Level.WARNING, message)))
+            notes.append(_activity(name, host, _missed(host, reading, health)))
             reading = evolve(reading, announced=health.status)
         elif is_missed != was_missed and not reading.expected:  # Open pages follow the activity.
-            notes.append(_activity(host, (Event.NODE_SEEN, Level.INFO, health.message)))
+            notes.append(_activity(name, host, (Event.NODE_SEEN, Level.INFO, health.message)))
         readings[name] = reading
     return readings, notes
 
@@ -219,16 +269,16 @@ def _is_news(reading: Reading, status: Status, at: datetime) -> bool:
 
 
 def _after_pools(
-    db: Db, name: str, found: tuple[str, ...] | str, at: datetime
+    db: Db, before: Mapping[str, Reading], *, name: str, found: tuple[str, ...] | str, at: datetime
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
-    readings = dict(node_readings.everyone(db))
+    readings = dict(before)
     if (known := nodes.states(db, readings).get(name)) is None:
         return readings, []
     old, host = known[0].reading, known[1]
     if isinstance(found, str):
         return readings | {name: evolve(old, pools_error=found)}, []
     readings[name] = evolve(old, degraded=found, pools_at=at, pools_error="")
-    return readings, [_activity(host, one) for one in _pool_notes(name, old.degraded, found)]
+    return readings, [_activity(name, host, one) for one in _pool_notes(name, old.degraded, found)]
 
 
 def _pool_notes(name: str, before: Collection[str], found: Collection[str]) -> Iterator[Note]:

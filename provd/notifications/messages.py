@@ -56,13 +56,20 @@ NODES: Mapping[str, tuple[str, str]] = {
 }
 """What a node is after each of these events, and the kind of its message."""
 
+CONCERNS: Mapping[str, tuple[str, str]] = {
+    Event.CONCERN_WORSE: ("worse", "warning"),
+    Event.CONCERN_ENDED: ("solved", "success"),
+}
+"""The same for a problem."""
+_STATES = {**NODES, **CONCERNS}
+
 
 @frozen(kw_only=True)
 class News:
     """One event that a target subscribed to."""
 
     id: int
-    """Of its activity row."""
+    """Of its activity row. 0: it has none."""
     at: datetime
     event: str
     topic: Topic
@@ -73,11 +80,11 @@ class News:
 
     @property
     def kind(self) -> str:
-        return NODES[self.event][1] if self.event in NODES else KINDS.get(self.topic, "warning")
+        return _STATES[self.event][1] if self.event in _STATES else KINDS.get(self.topic, "warning")
 
     @property
     def counted(self) -> str:
-        return NODES[self.event][0] if self.event in NODES else COUNTED[self.topic]
+        return _STATES[self.event][0] if self.event in _STATES else COUNTED[self.topic]
 
 
 @frozen(kw_only=True)
@@ -104,6 +111,8 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
             title = CLUSTER_TITLES[line.event]
         case _ if line.event in NODES:
             title = f"{name or 'A node'} is {NODES[line.event][0]}"
+        case _ if line.event in CONCERNS:
+            title = f"{name or 'provd'}: a problem is {CONCERNS[line.event][0]}"
         case Topic.ATTENTION if line.event == Event.UPDATE_FELL_BACK:
             title = f"{name} is back on its old kernel"
         case Topic.READY if line.event == Event.CLUSTER_RENEWAL_DONE:
@@ -132,6 +141,8 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
         path = "/cluster"
     elif line.event.startswith("recovery."):
         path = "/recovery"
+    elif line.event.startswith("concern."):
+        path = ""
     else:
         path = f"/hosts/{line.host_id}" if line.host_id is not None else ""
     return News(
@@ -140,7 +151,7 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
         event=line.event,
         topic=topic,
         title=title,
-        text=text if line.event in NODES else capitalized(text),
+        text=text if line.event in NODES or line.concern else capitalized(text),
         url=f"{dashboard_url}{path}",
         line=line,
     )

@@ -8,6 +8,7 @@ People get the first event at once. Later ones wait for `PAUSE_SECONDS` and arri
 hosts do not cause 30 messages. Programs get each event in a request of its own.
 """
 
+import hashlib
 import json
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
@@ -16,33 +17,45 @@ from functools import partial
 from pathlib import Path
 
 import trio
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.config.notify import NotifyTarget
 from provd.config.provisioning import Config, read_credential
-from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.errors import ConfigError, Invalid, NotFound, NotificationFailed
+from provd.domain.activity import Activity, Event, Level, NewActivity
+from provd.domain.duties import Duty, Verdict
+from provd.domain.errors import ConfigError, Invalid, NotFound, NotificationFailed, StoreUnavailable
 from provd.domain.hosts import OperationId
-from provd.domain.notifications import TOPICS, Topic
+from provd.domain.notifications import ENDS, Topic
 from provd.domain.operations import Operation
 from provd.domain.text.secrets import Secret
 from provd.notifications import apprise_client, webhook
 from provd.notifications.messages import TEST, News, message_of, news_of
+from provd.notifications.outbox import OLDEST, Batch, Outbox, Standing, identity
 from provd.store import activity, notifications, operations
 from provd.store.background import keep_running
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, now, timestamp
+from provd.store.duties.roster import Assignment
 from provd.store.host_changes import Change, Fleet
 from provd.store.notifications import Progress
-from provd.store.retry import retry_delay, until_available
+from provd.store.retry import retry_delay
 from provd.system.http_client import open_client
 
-OLDEST = timedelta(days=1)
-"""Older events are not worth a message. People get their number."""
 PAUSE_SECONDS = 60.0
 """Between two messages to a person."""
 SEND_SECONDS = 60.0
-ROWS_AT_ONCE = 100
+
+NOTIFY = Duty(
+    name="notify",
+    done="delivered its notifications to {subject}",
+    every=timedelta(minutes=10),
+    overdue_after=timedelta(hours=1),
+    catch_up=timedelta(minutes=20),
+    advice="Check the URL of this target, and that its service runs.",
+    label="Send a test",
+    command="provd settings test notify.{subject}",
+    href="/doctor#notifications-title",
+)
 
 
 @frozen(kw_only=True)
@@ -88,29 +101,42 @@ class Notifier:
         self._fleet = fleet
         self._dashboard_url = dashboard_url
         _, self._newest = fleet.store.read(activity.bounds)
-        self._last_ids: dict[str, int] = {}
-        """By target, the last row that was delivered or skipped. The database may be unavailable."""
+        self._outboxes: dict[str, Outbox] = {}
+        self._is_unsaved = False
+        self.standing: Standing = tuple
+        """The layers above know the problems, and set this."""
         self._works = ChangeSignal()
         """A test succeeded: do not wait for the next attempt."""
         self._replaced = ChangeSignal()
+        fleet.duties.add(Assignment(NOTIFY, subjects=lambda: self.targets))
 
     def use(self, targets: Sequence[Target]) -> None:
-        """Replace the targets. A new one gets what happens from now on."""
+        """Replace the targets. A new one gets the problems that exist, and what happens from now on."""
         if (by_name := {target.name: target for target in targets}) != self.targets:
             self.targets = by_name
             _, self._newest = self._fleet.store.read(activity.bounds)
             self._replaced.notify()
 
     def progress(self) -> Mapping[str, Progress]:
-        return self._fleet.store.read_cached(notifications.progress)
+        """From memory, because the database may be unavailable."""
+        known = {name: one.progress for name, one in self._outboxes.items()}
+        return known or self._fleet.store.read_cached(notifications.progress)
+
+    @property
+    def reaches_nobody(self) -> bool:
+        """Whether there are targets for alarms, and each one is overdue."""
+        standings = self._fleet.duties.standings_of(NOTIFY)
+        verdicts = {one.verdict for one in standings if Topic.ATTENTION in self.targets[one.subject].topics}
+        return verdicts == {Verdict.OVERDUE}
 
     async def serve(self) -> None:
         """Deliver notifications until cancelled."""
+        targets = self.targets
         while True:
-            replaced, targets = self._replaced.next(), self.targets
-            if targets or self.progress():
-                await until_available("the start of notifications", partial(self._begin, targets))
-            self._last_ids.clear()
+            replaced, before, targets = self._replaced.next(), targets, self.targets
+            self._outboxes = {name: self._outbox(one, before.get(name)) for name, one in targets.items()}
+            if self.progress():
+                await self._save()
             async with trio.open_nursery() as nursery:
                 for target in targets.values():
                     work = partial(self._serve_target, target)
@@ -129,79 +155,112 @@ class Notifier:
                 await apprise_client.send(target.url, TEST)
             else:
                 await post(target, f"test_{at.timestamp():.3f}", document)
+        if (outbox := self._outboxes.get(name)) is not None and outbox.progress.error:
+            outbox.notice_gap()
+            await self._note_success(outbox)
         self._works.notify()
 
-    async def _begin(self, targets: Mapping[str, Target]) -> None:
-        topics = {name: target.topics for name, target in targets.items()}
-        await self._fleet.store.write(lambda db: notifications.begin(db, topics, self._newest))
+    def _outbox(self, target: Target, before: Target | None) -> Outbox:
+        """Other topics begin now, unless something is undelivered. Another URL may be another person."""
+        topics = frozenset(map(str, target.topics))
+        progress = self.progress().get(target.name) or Progress(
+            target=target.name, last_id=self._newest, topics=topics
+        )
+        if progress.topics and progress.topics != topics:
+            last_id = progress.last_id if progress.error else self._newest
+            progress = evolve(progress, last_id=last_id, is_behind=True)
+        if before is not None and before.url != target.url:
+            progress = evolve(progress, is_behind=True)
+        return Outbox(
+            fleet=self._fleet, one_by_one=target.key is not None, progress=evolve(progress, topics=topics)
+        )
 
     async def _serve_target(self, target: Target) -> None:
-        events = [event for event, topic in TOPICS.items() if topic in target.topics]
-        last_ids, attempts = self._last_ids, 0
-        last_ids.setdefault(target.name, self.progress()[target.name].last_id)
+        outbox, attempts = self._outboxes[target.name], 0
         while True:
-            changed, works = self._fleet.change_signal.next(), self._works.next()
-            newest, news = self._fleet.store.read(partial(self._news_after, last_ids[target.name], events))
-            if not news:
-                last_ids[target.name] = newest
-                await changed.wait()
+            changed, works = self._fleet.news_signal.next(), self._works.next()
+            batch = outbox.next(self.standing)
+            if not batch.lines and (outbox.one_by_one or not batch.expired):
+                self._is_unsaved |= outbox.progress.is_behind != batch.is_behind or bool(batch.expired)
+                outbox.remove(batch)
+                if self._is_unsaved:
+                    await self._save()
+                await self._fleet.duties.report(NOTIFY, target.name, error=outbox.progress.error)
+                with trio.move_on_after(NOTIFY.every.total_seconds() if batch.is_last else 0):
+                    await changed.wait()
                 continue
-            fresh = [one for one in news if now() - one.at < OLDEST]
             try:
-                last_ids[target.name] = await self._deliver(
-                    target, fresh, len(news) - len(fresh), news[-1].id
-                )
+                await self._deliver(target, batch)
             except NotificationFailed as exc:
                 attempts += 1
                 pause = retry_delay(attempts)
-                await self._note_failure(target, str(exc), pause)
+                await self._note_failure(outbox, str(exc), pause)
             else:
                 attempts, pause = 0, PAUSE_SECONDS if target.key is None else 0.0
-                await self._note_success(target, last_ids[target.name])
+                outbox.remove(batch)
+                await self._note_success(outbox)
             with trio.move_on_after(pause):
                 await works.wait()
 
-    def _news_after(self, last_id: int, events: Sequence[Event], db: Db) -> tuple[int, list[News]]:
-        """The newest id of the log, and the events after `last_id`."""
-        _, newest = activity.bounds(db)
-        lines = activity.with_events(db, last_id, events, ROWS_AT_ONCE)
-        return newest, [
-            news_of(line, operation_of(db, line.operation_id), self._dashboard_url) for line in lines
-        ]
-
-    async def _deliver(self, target: Target, news: Sequence[News], missed: int, last_id: int) -> int:
-        """Returns the id up to which everything was delivered. Raises `NotificationFailed`."""
+    async def _deliver(self, target: Target, batch: Batch) -> None:
+        """Raises `NotificationFailed`."""
+        url = self._dashboard_url
+        news = self._fleet.store.read(
+            lambda db: [news_of(line, operation_of(db, line.operation_id), url) for line in batch.lines]
+        )
         with deadline():
             if target.key is None:
-                await apprise_client.send(target.url, message_of(news, missed, self._dashboard_url))
-            elif news:
-                # The id stays the same in further attempts. A restored database may use the number again.
-                message_id = f"event_{news[0].id}_{news[0].at.timestamp():.0f}"
-                await post(target, message_id, document_of(news[0]))
-                return news[0].id
-        return last_id
+                await apprise_client.send(target.url, message_of([*map(_dated, news)], batch.expired, url))
+            else:
+                await post(target, _message_id(news[0].line), document_of(news[0]))
 
-    async def _note_success(self, target: Target, last_id: int) -> None:
-        def write(change: Change) -> None:
-            if notifications.progress(change.db)[target.name].error:
-                message = f"notifications to {target.name} work again"
-                change.note(NewActivity(event=Event.NOTIFICATION_WORKS, message=message))
-            notifications.delivered(change.db, target.name, last_id, change.at)
+    async def _note_success(self, outbox: Outbox) -> None:
+        before = outbox.progress
+        outbox.progress = evolve(before, delivered_at=now(), error="")
+        message = f"notifications to {before.target} work again"
+        await self._save(
+            NewActivity(event=Event.NOTIFICATION_WORKS, message=message) if before.error else None
+        )
+        await self._fleet.duties.report(NOTIFY, before.target)
 
-        await self._fleet.change(write)
-
-    async def _note_failure(self, target: Target, error: str, pause: float) -> None:
+    async def _note_failure(self, outbox: Outbox, error: str, pause: float) -> None:
         """Each error is logged once."""
+        name = outbox.progress.target
+        if outbox.progress.error != error:
+            outbox.progress = evolve(outbox.progress, error=error)
+            message = f"{name} was not notified, next attempt in {pause:.0f} s: {error}"
+            await self._save(
+                NewActivity(event=Event.NOTIFICATION_FAILED, message=message, level=Level.WARNING)
+            )
+        await self._fleet.duties.report(NOTIFY, name, error=error)
+
+    async def _save(self, note: NewActivity | None = None) -> None:
+        """Deliveries go on while the database is unavailable."""
+        targets = [one.progress for one in self._outboxes.values()]
 
         def write(change: Change) -> None:
-            if notifications.progress(change.db)[target.name].error != error:
-                message = f"{target.name} was not notified, next attempt in {pause:.0f} s: {error}"
-                change.note(
-                    NewActivity(event=Event.NOTIFICATION_FAILED, message=message, level=Level.WARNING)
-                )
-            notifications.failed(change.db, target.name, error)
+            notifications.replace_progress(change.db, targets)
+            if note is not None:
+                change.note(note)
 
-        await self._fleet.change(write)
+        self._is_unsaved = False
+        try:
+            await self._fleet.change(write)
+        except StoreUnavailable:
+            self._is_unsaved = True
+
+
+def _dated(news: News) -> News:
+    if news.id and now() - news.at >= OLDEST:
+        return evolve(news, title=f"{news.title} ({news.at:%Y-%m-%d})")
+    return news
+
+
+def _message_id(line: Activity) -> str:
+    """It stays the same in further attempts. A restored database may use the number of a row again."""
+    if line.id and not line.concern:
+        return f"event_{line.id}_{line.at.timestamp():.0f}"
+    return f"event_{hashlib.sha256(identity(line).encode()).hexdigest()[:24]}"
 
 
 @contextmanager
@@ -235,5 +294,12 @@ def document_of(news: News) -> Mapping[str, object]:
             "hostname": news.line.hostname,
             "host_id": news.line.host_id,
             "operation_id": news.line.operation_id,
+            "concern": _concern_of(news.line),
         },
     }
+
+
+def _concern_of(line: Activity) -> Mapping[str, str] | None:
+    name, _, subject = line.concern.partition(":")
+    change = "ended" if line.event in ENDS else "worse" if line.event == Event.CONCERN_WORSE else "began"
+    return {"id": line.concern, "name": name, "subject": subject, "change": change} if name else None

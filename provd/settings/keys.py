@@ -12,6 +12,8 @@ Values = Mapping[str, object]
 
 PUBLIC_URL = "server.public_url"
 ROOT_HASH = "credentials.root_password_hash"
+HEARTBEAT_URL = "heartbeat.url"
+SECRETS = (ROOT_HASH, HEARTBEAT_URL)
 NETWORK_BOOT = ("pxe.enabled", "pxe.interface", "pxe.subnet")
 SERVER_TYPES, NOTIFY = "server_types", "notify"
 
@@ -23,6 +25,7 @@ AT_ONCE = (
     "install.raid",
     "identity",
     "proxmox.sign_in",
+    HEARTBEAT_URL,
 )
 """Like server types and notification targets, they apply when they are saved."""
 WHEN_IDLE = (

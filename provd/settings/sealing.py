@@ -7,7 +7,7 @@ from typing import Any
 
 from provd.domain.errors import Problem, StoreError
 from provd.domain.text.input_parser import KeyPath
-from provd.settings.keys import NOTIFY, ROOT_HASH, SERVER_TYPES, path_of
+from provd.settings.keys import NOTIFY, SECRETS, SERVER_TYPES, path_of
 from provd.store.settings import StoredSetting, seal_context
 from provd.system.keys import Seal
 
@@ -29,13 +29,13 @@ def _places(key: str, value: object) -> Iterator[tuple[KeyPath, dict[str, Any], 
 
 
 def secrets_in(key: str, value: object) -> list[str]:
-    if key == ROOT_HASH and isinstance(value, str):
+    if key in SECRETS and isinstance(value, str):
         return [value]
     return [str(holder[name]) for _, holder, name in _places(key, value)]
 
 
 def masked(key: str, value: object) -> object:
-    if key == ROOT_HASH:
+    if key in SECRETS:
         return MASK
     value = deepcopy(value)
     for _, holder, name in _places(key, value):
@@ -45,7 +45,7 @@ def masked(key: str, value: object) -> object:
 
 def without_secrets(key: str, value: object) -> object:
     """None if nothing is left that works."""
-    if key == ROOT_HASH or path_of(key)[0] == NOTIFY:
+    if key in SECRETS or path_of(key)[0] == NOTIFY:
         return None
     value = deepcopy(value)
     for _, holder, name in _places(key, value):

@@ -254,7 +254,7 @@ class Settings:
         self.stored, self.wanted = stored, wanted
         config = self._config
         config.install, config.credentials = wanted.install, wanted.credentials
-        config.identity, config.notify = wanted.identity, wanted.notify
+        config.identity, config.notify, config.heartbeat = wanted.identity, wanted.notify, wanted.heartbeat
         config.proxmox = evolve(config.proxmox, sign_in=wanted.proxmox.sign_in)
         self._server_types.use_stored(types)
         # Those of the file stay as they were read at the start.

@@ -31,8 +31,9 @@ def append(db: Db, new_activity: NewActivity, at: datetime) -> Activity:
     name = db.execute("SELECT hostname FROM hosts WHERE id = ?", (new_activity.host_id,)).fetchone()
     hostname = name["hostname"] if name is not None else ""
     cursor = db.execute(
-        """INSERT INTO activity (at, event, level, message, host_id, hostname, operation_id, before, after)
-           VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)""",
+        """INSERT INTO activity
+                  (at, event, level, message, host_id, hostname, operation_id, before, after, concern)
+           VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)""",
         (
             timestamp(at),
             new_activity.event,
@@ -43,6 +44,7 @@ def append(db: Db, new_activity: NewActivity, at: datetime) -> Activity:
             new_activity.operation_id,
             new_activity.before,
             new_activity.after,
+            new_activity.concern,
         ),
     )
     row = db.execute("SELECT * FROM activity WHERE id = ?", (cursor.lastrowid,)).fetchone()
@@ -94,6 +96,14 @@ def bounds(db: Db) -> tuple[int, int]:
                   coalesce((SELECT seq FROM sqlite_sequence WHERE name = 'activity'), 0) AS newest"""
     ).fetchone()
     return (row["oldest"] or row["newest"] + 1, row["newest"])
+
+
+def has_gap(db: Db, last_id: int) -> bool:
+    """Whether rows after `last_id` were deleted."""
+    _, newest = bounds(db)
+    query = "SELECT count(*) FROM activity WHERE id > ? AND id <= ?"
+    kept: int = db.execute(query, (last_id, newest)).fetchone()[0]
+    return kept < newest - last_id
 
 
 def latest(
@@ -243,6 +253,8 @@ def _activity(row: sqlite3.Row) -> Activity:
         operation_id=row["operation_id"],
         before=State(row["before"]) if row["before"] else None,
         after=State(row["after"]) if row["after"] else None,
+        # A report also reads a database that is not migrated yet.
+        concern=row["concern"] if "concern" in row.keys() else "",  # noqa: SIM118  # no dictionary
     )
 
 

@@ -12,7 +12,7 @@ from typing import TypeVar
 from weakref import WeakValueDictionary
 
 import trio
-from attrs import Factory, define, evolve
+from attrs import Factory, asdict, define, evolve
 
 from provd.deprecated.events import deprecated_row
 from provd.domain.activity import Activity, Event, Level, NewActivity
@@ -106,6 +106,10 @@ class Fleet:
         self._pending: list[tuple[NewActivity, datetime]] = []
         self._pending_signal = ChangeSignal()
         self._writing_pending = trio.Lock()
+        self.unwritten: tuple[tuple[NewActivity, datetime], ...] = ()
+        """The pending rows that the database has refused, each with its time."""
+        self.news_signal = ChangeSignal(change_signal)
+        """Also notifies when there are more of those."""
 
     async def change(self, work: Callable[[Change], T], *, deletes_secrets: bool = False) -> T:
         """Run `work` in one transaction, like `Store.write`. After the commit, log its rows and notify tasks.
@@ -182,9 +186,20 @@ class Fleet:
                 if lines:
                     await self.change(write)
             except StoreUnavailable:
+                if lines != self.unwritten:
+                    self.unwritten = lines
+                    self.news_signal.notify()
                 return False
             del self._pending[: len(lines)]
+            self.unwritten = ()
             return True
+
+    def preview(self, new: NewActivity, at: datetime) -> Activity:
+        """The row as it would be written, with the id 0."""
+        everyone = self.store.read_cached(hosts.everyone)
+        hostname = next((one.hostname for one in everyone if one.id == new.host_id), "")
+        fields = asdict(evolve(new, message=one_line(new.message, MESSAGE_LIMIT)))
+        return Activity(id=0, at=at, hostname=hostname, **fields)
 
     async def serve(self) -> None:
         """Write pending rows as they arrive, until cancelled."""

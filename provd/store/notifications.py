@@ -1,11 +1,15 @@
-"""How far each notification target has read the activity log, which is their outbox."""
+"""What the owner was told: how far each target has read the activity log, and the standing alarms."""
 
 from collections.abc import Collection, Mapping
 from datetime import datetime
 
 from attrs import frozen
+from cattrs.preconf.json import make_converter
 
+from provd.domain.alarms import Alarm
 from provd.store.database import Db, optional_moment, timestamp
+
+_JSON = make_converter()
 
 
 @frozen(kw_only=True)
@@ -13,23 +17,13 @@ class Progress:
     target: str
     last_id: int
     """Everything up to this activity row was delivered or skipped."""
-    delivered_at: datetime | None
-    error: str
+    topics: frozenset[str]
+    """Empty: an earlier release has not recorded them."""
+    delivered_at: datetime | None = None
+    error: str = ""
     """Of the last attempt. Empty: it succeeded."""
-
-
-def begin(db: Db, targets: Mapping[str, Collection[str]], newest: int) -> None:
-    """New targets, and those with other topics than before, get only what happens after the activity row
-    `newest`. Removed targets are forgotten. `targets`: the topics of each one."""
-    for target in {row["target"] for row in db.execute("SELECT target FROM notifications")} - set(targets):
-        db.execute("DELETE FROM notifications WHERE target = ?", (target,))
-    for target, topics in targets.items():
-        db.execute(
-            """INSERT INTO notifications (target, last_id, topics) VALUES (?1, ?2, ?3)
-               ON CONFLICT (target) DO UPDATE
-                  SET topics = ?3, last_id = iif(topics IN ('', ?3) OR error <> '', last_id, ?2)""",
-            (target, newest, " ".join(sorted(topics))),
-        )
+    is_behind: bool = True
+    """It is owed each problem that still exists."""
 
 
 def progress(db: Db) -> dict[str, Progress]:
@@ -40,17 +34,31 @@ def progress(db: Db) -> dict[str, Progress]:
             last_id=row["last_id"],
             delivered_at=optional_moment(row["delivered_at"]),
             error=row["error"],
+            topics=frozenset(row["topics"].split()),
+            is_behind=bool(row["is_behind"]),
         )
         for row in db.execute("SELECT * FROM notifications")
     }
 
 
-def delivered(db: Db, target: str, last_id: int, at: datetime) -> None:
-    db.execute(
-        "UPDATE notifications SET last_id = ?, delivered_at = ?, error = '' WHERE target = ?",
-        (last_id, timestamp(at), target),
+def replace_progress(db: Db, targets: Collection[Progress]) -> None:
+    db.execute("DELETE FROM notifications")
+    for one in targets:
+        at = timestamp(one.delivered_at) if one.delivered_at is not None else None
+        db.execute(
+            """INSERT INTO notifications (target, last_id, topics, delivered_at, error, is_behind)
+               VALUES (?, ?, ?, ?, ?, ?)""",
+            (one.target, one.last_id, " ".join(sorted(one.topics)), at, one.error, one.is_behind),
+        )
+
+
+def alarms(db: Db) -> Mapping[str, Alarm]:
+    """By the ID of their concern."""
+    return {row["id"]: _JSON.loads(row["alarm"], Alarm) for row in db.execute("SELECT * FROM alarms")}
+
+
+def replace_alarms(db: Db, standing: Mapping[str, Alarm]) -> None:
+    db.execute("DELETE FROM alarms")
+    db.executemany(
+        "INSERT INTO alarms VALUES (?, ?)", [(key, _JSON.dumps(one)) for key, one in standing.items()]
     )
-
-
-def failed(db: Db, target: str, error: str) -> None:
-    db.execute("UPDATE notifications SET error = ? WHERE target = ?", (error, target))

@@ -51,6 +51,7 @@ from provd.web.service import (
     command_logins,
     doctor,
     first_steps,
+    heartbeat,
     manual,
     notifications,
     readiness,
@@ -113,6 +114,7 @@ def create_app(parts: Parts) -> QuartTrio:
     )
     app.register_blueprint(doctor.blueprint(parts.doctor, parts.notifier, pages))
     app.register_blueprint(notifications.blueprint(parts.notifier))
+    app.register_blueprint(heartbeat.blueprint(parts))
     logins = command_logins.Logins()
     app.register_blueprint(command_logins.blueprint(parts.fleet, logins))
     app.register_blueprint(access.blueprint(parts.config, parts.fleet, pages, logins))

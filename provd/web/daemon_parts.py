@@ -16,6 +16,7 @@ from provd.config.server_types import ServerTypes
 from provd.doctor.background import BackgroundChecks
 from provd.doctor.doctor import Doctor
 from provd.doctor.sealed_values import SealedValues
+from provd.health.judge import Judge
 from provd.health.watch import NodeWatch
 from provd.images.downloads import Downloads
 from provd.images.installer_access import InstallerAccess
@@ -105,6 +106,7 @@ class Parts:
     member_machines: MemberMachines
     cluster_monitor: ClusterMonitor
     node_watch: NodeWatch
+    judge: Judge
     cluster_access: ClusterAccess
     own_token: OwnToken
     recovery: Recovery

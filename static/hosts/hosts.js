@@ -71,6 +71,12 @@ async function decide(operation, decision) {
   main.focus();
 }
 
+async function decideConcern(id, decision) {
+  await attempt(() => post(`/api/health/${decision}`, { id }));
+  await refresh();
+  main.focus();
+}
+
 async function setIgnored(mac, method) {
   await attempt(() => call(method, `/api/sightings/${mac}/ignore`));
   await refresh();
@@ -90,6 +96,8 @@ const ACTIONS = {
   register: ({ mac, label }) => openRegister(mac ?? "", label ?? ""),
   ignore: ({ mac }) => setIgnored(mac, "POST"),
   show: ({ mac }) => setIgnored(mac, "DELETE"),
+  accept: ({ id }) => decideConcern(id, "accept"),
+  reopen: ({ id }) => decideConcern(id, "reopen"),
   guide: ({ guide }) => chooseGuide(guide),
   resume: ({ operation }) => decide(operation, "resume"),
   cancel: ({ operation }) => decide(operation, "cancel"),

@@ -65,19 +65,23 @@ const ACTIONS = {
   "remove-type": () => askToRemove(`the server type ${chosen.name}`, { [`server_types.${chosen.name}`]: null }),
   "remove-driver": () => askToRemove(`this driver of ${chosen.name}`, withDrivers(drivers().filter((_, number) => number !== chosen.number))),
   "remove-target": () => askToRemove(`the target ${chosen.name}`, { [`notify.${chosen.name}`]: null }),
-  "test-target": async (row) => {
-    const result = part(row, "tested");
-    setText(result, "Sending…");
-    result.removeAttribute("data-problem");
-    try {
-      await post(`/api/notifications/${encodeURIComponent(row.dataset.name)}/test`, {});
-      setText(result, "Test notification sent.");
-    } catch (problem) {
-      result.setAttribute("data-problem", "");
-      setText(result, problem.message);
-    }
-  },
+  "test-target": (row) => test(row, `/api/notifications/${encodeURIComponent(row.dataset.name)}/test`, "Test notification sent."),
+  "remove-heartbeat": () => askToRemove("the heartbeat", { "heartbeat.url": null }),
+  "test-heartbeat": (row) => test(row, "/api/heartbeat/test", "The service has accepted the call."),
 };
+
+async function test(row, path, success) {
+  const result = part(row, "tested");
+  setText(result, "Sending…");
+  result.removeAttribute("data-problem");
+  try {
+    await post(path, {});
+    setText(result, success);
+  } catch (problem) {
+    result.setAttribute("data-problem", "");
+    setText(result, problem.message);
+  }
+}
 
 byId("main").addEventListener("click", ({ target }) => {
   const button = target.closest("[data-does]");

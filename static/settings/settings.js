@@ -54,6 +54,11 @@ wireSaving("password-form", async () => {
   return "Saved.";
 });
 
+wireSaving("heartbeat-form", async () => {
+  await change({ "heartbeat.url": byId("heartbeat-url").value.trim() });
+  return "Saved.";
+}, () => ["heartbeat"]);
+
 const bodyOf = (form) => Object.fromEntries(inputsOf(form).map((input) => [input.dataset.path, valueOf(input)]));
 
 function reveal(id, secret, note) {

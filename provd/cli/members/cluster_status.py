@@ -50,7 +50,9 @@ def read_status(client: Client) -> Json:
     )
     is_outdated |= bool(cluster["quorate"]) and any(one["name"] == "quorum" for one in health["attention"])
     votes = ("quorate", "votes", "expected_votes", "quorum")
-    is_well = all(not one["needs_attention"] and one["status"] != "unknown" for one in nodes)
+    accepted = {(one["name"], one["subject"]) for one in health.get("accepted", ())}
+    unwell = [one for one in nodes if one["needs_attention"] or one["status"] == "unknown"]
+    is_well = all((one["status"], one["node"]) in accepted for one in unwell)
     is_urgent = any(one["urgent"] for one in health["attention"])
     return {
         "known": bool(nodes or cluster["failure"]),

@@ -5,6 +5,7 @@ import sys
 from io import BytesIO
 from pathlib import Path
 from typing import IO
+from urllib.parse import quote
 
 import click
 
@@ -18,7 +19,7 @@ from provd.cli.output import (
     read_password,
     yes_option,
 )
-from provd.settings.keys import LISTS, PUBLIC_URL, is_named
+from provd.settings.keys import HEARTBEAT_URL, LISTS, NOTIFY, PUBLIC_URL, is_named
 
 API = "/api/settings"
 GUIDE = {"skip-network-boot": "without_network_boot", "close": "closed", "open": "open"}
@@ -95,6 +96,21 @@ def unset(client: Client, keys: tuple[str, ...]) -> None:
         if one["key"] in keys and one["file"]:
             click.echo(f"{one['key']} is still set by {one['file']}", err=True)
     _change(client, dict.fromkeys(keys), done)
+
+
+@settings.command("test")
+@click.argument("key")
+@click.pass_obj
+def try_out(client: Client, key: str) -> None:
+    """Send a test message to notify.NAME, or call heartbeat.url."""
+    section, _, name = key.partition(".")
+    if key == HEARTBEAT_URL:
+        client.post("/api/heartbeat/test", {})
+    elif section == NOTIFY and name:
+        client.post(f"/api/notifications/{quote(name, safe='')}/test", {})
+    else:
+        raise WrongUse(f"Only {NOTIFY}.NAME and {HEARTBEAT_URL} can be tested")
+    click.echo(f"{key} works", err=True)
 
 
 @settings.command("confirm-network")

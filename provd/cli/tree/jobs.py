@@ -18,7 +18,7 @@ MAP = (
         "Look",
         "provd cluster status",
         {
-            "status": "What needs you now, and the next step",
+            "status, attention": "What needs you now; accept what lasts",
             "cluster status": "Quorum, and each node's health, guests and updates",
             "host list, show": "The registered hosts and their states",
             "operation": "Follow, cancel or resume a running job",

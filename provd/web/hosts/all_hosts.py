@@ -9,20 +9,19 @@ from urllib.parse import urlencode
 import trio
 from attrs import asdict, evolve, frozen
 from markupsafe import Markup
-from quart import Blueprint, Response, request
+from quart import Blueprint, Response, g, request
 from werkzeug.datastructures import MultiDict
 
 from provd.domain.hosts import Host, HostId
 from provd.domain.installation.products import Product
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation
-from provd.health import nodes
 from provd.health.nodes import NodeReport
 from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
 from provd.web.cluster.renewal import renewal_view
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.health import concern_view, concerns_of
+from provd.web.hosts.health import accepted_views, concern_view, concerns_of
 from provd.web.hosts.host import as_shown, notes_of
 from provd.web.hosts.host_views import HostRecord, attention_of, records_of
 from provd.web.hosts.machine_questions import questions
@@ -112,10 +111,10 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         choice = Choice.read(request.args, request.cookies.get("view", ""))
         if wants_fragment():
             # After an event, all open pages send a request at the same time.
-            return respond(parts.store.read_cached(content, choice, int(trio.current_time())))
+            return respond(parts.store.read_cached(content, choice, g.visitor.role, int(trio.current_time())))
         return respond(render(choice))
 
-    def content(_: Db, choice: Choice, second: int) -> str:
+    def content(_: Db, choice: Choice, role: str, second: int) -> str:
         return render(choice)
 
     def render(choice: Choice) -> str:
@@ -124,7 +123,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         busy = {one.host_id: one for one in parts.store.read_cached(operations.active)}
         renewal = renewal_view(parts) if (latest := parts.cluster_renewer.latest) and latest.active else None
         queued = {one.host_id for one in latest.waiting} - busy.keys() if latest and renewal else set()
-        reports = parts.store.read_cached(nodes.reports)
+        reports = parts.node_watch.reports()
         outlines = [
             outline(host, attention_of(parts, host, busy.get(host.id)), reports.get(host.hostname))
             for host in everyone.values()
@@ -161,6 +160,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             takes_password=parts.cluster_access.exists and parts.passwords.is_asked_for,
             cluster=parts.cluster_monitor.trouble,
             concerns=[concern_view(one) for one in concerns_of(parts)],
+            accepted=accepted_views(parts),
         )
 
     return routes
@@ -204,7 +204,7 @@ def tiles(parts: Parts, shown: Sequence[Host], queued: Collection[HostId] = ()) 
             note = note or "Online in the cluster"
         if record.host.id in queued:
             return _tile_macro(at)({**record.view(parts), "queued": True}, note, system)
-        if not at and record.settled_view is not None:
+        if not at and record.settled_view is not None and parts.node_watch.unsaved is None:
             return settled_tile(record, note, system)
         return _tile_macro(at)(record.view(parts), note, system)
 

@@ -1,17 +1,20 @@
 """The health of the cluster, for the first page, `provd status` and the API."""
 
 from collections.abc import Iterator, Mapping, Sequence
+from datetime import timedelta
 from functools import partial
 from typing import TypedDict
 
-from quart import Blueprint
+from attrs import frozen
+from quart import Blueprint, g
 
-from provd.domain.checks import Check, warning
+from provd.domain.alarms import Acceptance
+from provd.domain.checks import Check, Result, warning
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.text.wording import counted
-from provd.health import concerns, nodes
-from provd.health.concerns import Action, Concern, Finding, on_page
+from provd.health import concerns
+from provd.health.concerns import CHECK_PROVD, Action, Concern, Finding, Unseen, on_page
 from provd.store import hosts, operations
 from provd.store.cluster import guest_tasks
 from provd.web.daemon_parts import Parts
@@ -19,6 +22,7 @@ from provd.web.hosts.host import as_shown
 from provd.web.hosts.host_views import attention_of
 from provd.web.http.endpoints import endpoint
 from provd.web.json_views import NodeHealthView, Time, health_view, rfc3339
+from provd.web.service import readiness
 
 _WAITS: Mapping[str | None, str] = {
     "paused": "is paused",
@@ -27,6 +31,8 @@ _WAITS: Mapping[str | None, str] = {
     "password": "waits for the cluster's root password",
     "late": "takes longer than usual",
 }
+_TO_FINISH = timedelta(hours=1)
+"""Whoever has started an operation gets this time for what it has left."""
 
 
 class ActionView(TypedDict):
@@ -36,7 +42,22 @@ class ActionView(TypedDict):
     command: str
 
 
+class AcceptanceView(TypedDict):
+    by: str
+    at: Time
+
+
+@frozen(kw_only=True)
+class ConcernRequest:
+    id: str
+    """As `GET /api/health` lists it."""
+
+
 class ConcernView(TypedDict):
+    id: str
+    """It stays the same while the condition lasts."""
+    subject: str
+    """Usually the name of a node. It can be empty."""
     name: str
     """A stable name, such as `offline`, `degraded` or `quorum`."""
     message: str
@@ -45,11 +66,15 @@ class ConcernView(TypedDict):
     since: Time | None
     advice: str
     action: ActionView
+    can_accept: bool
+    accepted: AcceptanceView | None
 
 
 class ClusterHealthView(TypedDict):
     attention: Sequence[ConcernView]
     """What needs a person, most urgent first."""
+    accepted: Sequence[ConcernView]
+    """The conditions that the owner lives with."""
     nodes: Sequence[NodeHealthView]
 
 
@@ -62,13 +87,31 @@ def blueprint(parts: Parts) -> Blueprint:
         """Show the health of each node, and what needs a person."""
         return cluster_health_view(parts, concerns_of(parts))
 
+    @routes.post("/api/health/accept")
+    @endpoint
+    async def accept_concern(body: ConcernRequest) -> ClusterHealthView:
+        """Accept a lasting condition.
+
+        It needs attention again only if it gets worse, or ends and begins again.
+        """
+        await parts.judge.accept(body.id, _all_concerns(parts), g.actor)
+        return cluster_health_view(parts, concerns_of(parts))
+
+    @routes.post("/api/health/reopen")
+    @endpoint
+    async def reopen_concern(body: ConcernRequest) -> ClusterHealthView:
+        """No longer accept a condition."""
+        await parts.judge.reopen(body.id, g.actor)
+        return cluster_health_view(parts, concerns_of(parts))
+
     return routes
 
 
 def cluster_health_view(parts: Parts, found: Sequence[Concern]) -> ClusterHealthView:
     return {
         "attention": [concern_view(one) for one in found],
-        "nodes": [health_view(one) for one in parts.store.read_cached(nodes.reports).values()],
+        "accepted": accepted_views(parts),
+        "nodes": [health_view(one) for one in parts.node_watch.reports().values()],
     }
 
 
@@ -76,13 +119,24 @@ def findings_of(parts: Parts) -> list[Finding]:
     unsaved = parts.node_watch.unsaved
     return [
         *([concerns.outdated(unsaved)] if unsaved is not None else []),
-        *concerns.of_nodes(parts.store.read_cached(nodes.reports).values()),
+        *concerns.of_nodes(parts.node_watch.reports().values()),
         *_of_hosts(parts),
+        *_of_own_data(parts),
         *_of_provd(parts),
     ]
 
 
 def concerns_of(parts: Parts) -> list[Concern]:
+    """Those that the owner has not accepted."""
+    return [one for one in _all_concerns(parts) if parts.judge.acceptance_of(one) is None]
+
+
+def accepted_views(parts: Parts) -> list[ConcernView]:
+    found = _all_concerns(parts) if parts.judge.has_accepted else ()
+    return [concern_view(one, accepted) for one in found if (accepted := parts.judge.acceptance_of(one))]
+
+
+def _all_concerns(parts: Parts) -> list[Concern]:
     found = [one for one in findings_of(parts) if isinstance(one, Concern)]
     return sorted(found, key=lambda one: not one.is_urgent)
 
@@ -94,7 +148,7 @@ def as_check(concern: Concern) -> Check:
     return warning(concern.name, concern.message, advice=concern.action.in_words)
 
 
-def _of_hosts(parts: Parts) -> Iterator[Concern]:
+def _of_hosts(parts: Parts) -> Iterator[Finding]:
     active = {one.host_id: one for one in parts.store.read_cached(operations.active)}
     waiting = parts.store.read_cached(guest_tasks.counts)
     for stored in parts.store.read_cached(hosts.everyone):
@@ -107,19 +161,21 @@ def _of_hosts(parts: Parts) -> Iterator[Concern]:
                 command=f"provd operation show {operation.id}",
             )
             message = f"Operation {operation.id} of {host.hostname} {_WAITS[attention]}."
-            yield Concern(name=str(attention), message=message, action=action, host=host)
+            yield Concern(name=str(attention), message=message, action=action, host=host, event=None)
         elif operation is None and attention == "failed":
             yield _failed(host, parts.store.read(partial(operations.last_kind, host_id=host.id)))
         elif attention == "leftovers":
             message = f"An operation has left unfinished steps on {host.hostname}."
             action = on_page(host, "See what is left", "unfinished", "#leftovers")
-            yield Concern(name="leftovers", message=message, action=action, host=host)
+            yield Concern(name="leftovers", message=message, action=action, host=host, grace=_TO_FINISH)
+        if operation is not None or attention in ("failed", "maintenance"):
+            yield from (Unseen(name=name, subject=host.hostname) for name in ("leftovers", "guests"))
         if operation is None and (count := waiting.get(host.id)):
             message = (
                 f"{counted(count, 'guest')} of {host.hostname} {'does' if count == 1 else 'do'} not run."
             )
             action = on_page(host, "Show the guests", "guests", "#guest-tasks")
-            yield Concern(name="guests", message=message, action=action, host=host)
+            yield Concern(name="guests", message=message, action=action, host=host, grace=_TO_FINISH)
 
 
 def _of_provd(parts: Parts) -> Iterator[Concern]:
@@ -129,19 +185,39 @@ def _of_provd(parts: Parts) -> Iterator[Concern]:
         yield Concern(name="recovery", message=check.message, action=action, check=check)
 
 
+def _of_own_data(parts: Parts) -> Iterator[Finding]:
+    """The checks of provd itself that mean that it cannot keep or read what it saves."""
+    checks = {
+        "disk": readiness.disk(parts),
+        "database_key": readiness.sealing_key(parts),
+        "damaged_settings": readiness.damaged_snapshots(parts),
+    }
+    if parts.node_watch.unsaved is None:
+        checks["database"] = readiness.database(parts)
+    else:
+        yield Unseen(name="database")
+    for name, check in checks.items():
+        if check is not None and check.result is not Result.OK:
+            yield Concern(name=name, message=check.message, action=CHECK_PROVD, check=check)
+
+
 def _failed(host: Host, kind: Kind | None) -> Concern:
     message = f"The last operation of {host.hostname} did not finish."
     action = on_page(host, "See why", "show")
     if kind is Kind.REPLACE and host.retry_until is None:
         message = f"{host.hostname} is not back: its replacement did not finish."
         action = on_page(host, "Replace…", "replace", "#replace", "Its page says why.")
-    return Concern(name="failed", message=message, action=action, host=host, is_urgent=True)
+    return Concern(name="failed", message=message, action=action, host=host, is_urgent=True, event=None)
 
 
-def concern_view(concern: Concern) -> ConcernView:
+def concern_view(concern: Concern, accepted: Acceptance | None = None) -> ConcernView:
     action, since = concern.action, concern.report.health.since if concern.report is not None else None
     return {
+        "id": concern.id,
         "name": concern.name,
+        "subject": concern.subject,
+        "can_accept": concern.can_accept,
+        "accepted": {"by": accepted.by, "at": rfc3339(accepted.at)} if accepted is not None else None,
         "message": concern.message,
         "urgent": concern.is_urgent,
         "host_id": concern.host.id if concern.host is not None else None,

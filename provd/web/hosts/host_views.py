@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from functools import cached_property, lru_cache
 from typing import TypedDict
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.hosts import Discovery, Host, HostId
 from provd.domain.lifecycle import SETTLED, State
@@ -57,10 +57,13 @@ class HostRecord:
         return _json(self.settled_view) if self.settled_view is not None else None
 
     def view(self, parts: Parts) -> HostView:
+        if parts.node_watch.unsaved is not None:
+            return _view(parts, evolve(self, node=parts.node_watch.reports().get(self.host.hostname)))
         return self.settled_view or _view(parts, self)
 
     def json(self, parts: Parts) -> bytes:
-        return self.settled_json or _json(self.view(parts))
+        stored = self.settled_json if parts.node_watch.unsaved is None else None
+        return stored or _json(self.view(parts))
 
 
 @lru_cache(maxsize=ROWS_KNOWN)

@@ -19,7 +19,7 @@ from provd.system.keys import Seal
 def configured(config: Config, credentials: Path | None) -> Iterator[Secret]:
     """Those in the YAML files, in the files that they name, and in the directory of systemd's credentials."""
     named, targets = config.credentials, config.notify.values()
-    yield from filter(None, [named.root_password_hash])
+    yield from filter(None, [named.root_password_hash, config.heartbeat.url])
     yield from filter(None, [secret for one in targets for secret in (one.url, one.webhook, one.secret)])
     files = [
         *(named.cluster_password_file, named.cluster_token_file, named.cluster_ssh_key_file),

@@ -23,14 +23,13 @@ from provd import __version__
 from provd.domain.health import Status
 from provd.domain.lifecycle import State
 from provd.domain.operations import Kind, Outcome
-from provd.health import nodes
 from provd.images.installer_files import INITRD, ISO, KERNEL, MERGED
 from provd.images.live_file import LIVE
 from provd.netboot.tftp.transfer import Outcome as Transfer
 from provd.store import hosts, operations
 from provd.system import loop_delay
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.health import concerns_of
+from provd.web.hosts.health import accepted_views, concerns_of
 
 FILES = (KERNEL, INITRD, ISO, MERGED, LIVE)
 
@@ -84,7 +83,7 @@ def about_hosts(parts: Parts) -> Iterator[Metric]:
 
 
 def about_health(parts: Parts) -> Iterator[Metric]:
-    reports = parts.store.read_cached(nodes.reports).values()
+    reports = parts.node_watch.reports().values()
     health = GaugeMetricFamily(
         "provd_node_health", "1 for the current health of each node, else 0.", labels=["node", "status"]
     )
@@ -100,7 +99,15 @@ def about_health(parts: Parts) -> Iterator[Metric]:
         "node",
         {one.name: one.saved_at.timestamp() for one in reports if one.saved_at is not None},
     )
-    yield GaugeMetricFamily("provd_attention", "Things that need a person.", len(concerns_of(parts)))
+    concerns = concerns_of(parts)
+    yield GaugeMetricFamily("provd_attention", "Things that need a person.", len(concerns))
+    each = GaugeMetricFamily(
+        "provd_concern", "1 for a condition that needs a person, 0 if accepted.", labels=["name", "subject"]
+    )
+    accepted = {(one["name"], one["subject"]): 0 for one in accepted_views(parts)}
+    for labels, value in (accepted | {(one.name, one.subject): 1 for one in concerns}).items():
+        each.add_metric(labels, value)
+    yield each
 
 
 def about_operations(parts: Parts) -> Iterator[Metric]:

@@ -91,9 +91,10 @@ async def watch_health(parts: Parts) -> None:
 
 def status_view(parts: Parts) -> StatusView:
     concerns = concerns_of(parts)
+    shown = [one.check for one in concerns]
     postponed = postponed_checks(parts)
     own = [check for check in problems(parts) if check.name not in postponed]
-    found = most_urgent_first([*map(as_check, concerns), *own])
+    found = most_urgent_first([*map(as_check, concerns), *(one for one in own if one not in shown)])
     renewal = renewal_view(parts)
     states = Counter(host.state for host in parts.store.read_cached(hosts.everyone))
     return {

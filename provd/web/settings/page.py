@@ -14,6 +14,7 @@ from provd.domain.installation.timezones import TIMEZONES
 from provd.domain.machines.power import HostPowerDriver
 from provd.domain.notifications import Topic
 from provd.domain.text.input_parser import is_list
+from provd.notifications.heartbeat import HEARTBEAT
 from provd.settings import keys, review
 from provd.web.daemon_parts import Parts
 from provd.web.rendering import Pages
@@ -48,6 +49,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             types=keys.named(by_key, keys.SERVER_TYPES),
             targets=keys.named(by_key, keys.NOTIFY),
             deliveries={one["name"]: one for one in targets_view(parts.notifier)},
+            beat=parts.fleet.duties.record(HEARTBEAT),
             checks=[check_view(check) for check in checks if check.result is not Result.OK],
             member=parts.cluster_access.section.existing_node,
             state_dir=parts.config.paths.state_dir,

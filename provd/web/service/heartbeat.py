@@ -1,0 +1,54 @@
+"""provd calls the heartbeat service only while it can work and can raise an alarm itself."""
+
+from functools import partial
+
+from quart import Blueprint
+
+from provd.domain.checks import Result
+from provd.domain.errors import Conflict, NotificationFailed
+from provd.notifications.heartbeat import HEARTBEAT, call
+from provd.store.duties.roster import Assignment
+from provd.web.daemon_parts import Parts
+from provd.web.http.endpoints import endpoint
+from provd.web.service.readiness import HEALTH
+from provd.web.service.status import problems
+
+
+def blueprint(parts: Parts) -> Blueprint:
+    routes = Blueprint("heartbeat", __name__)
+
+    @routes.post("/api/heartbeat/test")
+    @endpoint
+    async def test_heartbeat() -> None:
+        """Call the heartbeat service now, unless provd cannot work."""
+        try:
+            await beat(parts)
+        except NotificationFailed as exc:
+            await parts.fleet.duties.report(HEARTBEAT, error=str(exc))
+            raise
+        await parts.fleet.duties.report(HEARTBEAT)
+
+    return routes
+
+
+def assignment(parts: Parts) -> Assignment:
+    return Assignment(
+        HEARTBEAT, partial(beat, parts), subjects=lambda: ("",) if parts.config.heartbeat.url else ()
+    )
+
+
+async def beat(parts: Parts, _subject: str = "") -> None:
+    """Raises `Conflict` and `NotificationFailed`."""
+    if (url := parts.config.heartbeat.url) is None:
+        raise Conflict("there is no heartbeat URL. Name one: `provd settings set heartbeat.url --file -`")
+    if reason := _why_silent(parts):
+        raise Conflict(f"provd withholds the heartbeat, because {reason}. See `provd status`")
+    await call(url)
+
+
+def _why_silent(parts: Parts) -> str:
+    if blocked := [one.name for one in problems(parts, HEALTH) if one.result is Result.BLOCKED]:
+        return f"it cannot work ({', '.join(blocked)})"
+    if parts.recovery.copies.lockout.is_locked_out:
+        return "the cluster refuses it"
+    return "no target gets its alarms" if parts.notifier.reaches_nobody else ""
