@@ -162,6 +162,8 @@ class Notifier:
 
     def _outbox(self, target: Target, before: Target | None) -> Outbox:
         """Other topics begin now, unless something is undelivered. Another URL may be another person."""
+        if target == before and target.name in self._outboxes:
+            return self._outboxes[target.name]
         topics = frozenset(map(str, target.topics))
         progress = self.progress().get(target.name) or Progress(
             target=target.name, last_id=self._newest, topics=topics

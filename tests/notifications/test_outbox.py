@@ -3,11 +3,13 @@
 from collections.abc import AsyncIterator, Sequence
 from datetime import timedelta
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 from attrs import evolve
 
 from provd.domain.activity import Event, NewActivity
+from provd.domain.errors import StoreUnavailable
 from provd.domain.notifications import Topic
 from provd.notifications.messages import message_of, news_of
 from provd.notifications.outbox import Outbox
@@ -58,3 +60,11 @@ async def test_each_problem_is_named_although_its_row_was_pruned(outbox: Outbox)
     await outbox.fleet.note(problems[0])
     await outbox.fleet.store.write(lambda db: db.execute("DELETE FROM activity"))
     assert delivered(outbox, problems) == [one.message for one in problems]
+
+
+async def test_a_row_from_memory_is_not_repeated_when_it_is_written(outbox: Outbox) -> None:
+    with patch.object(outbox.fleet.store, "write", side_effect=StoreUnavailable("the disk is full")):
+        await outbox.fleet.note(offline("pve1"))
+        assert delivered(outbox, []) == ["pve1 is offline."]
+    await outbox.fleet.note(offline("pve2"))
+    assert delivered(outbox, []) == ["pve2 is offline."]

@@ -13,6 +13,8 @@ from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
 from endtoend.updates.small_clusters import cluster_of, in_daemon, run
+from notifications.receivers import WebServer
+from notifications.test_notifier import SECRET
 from provd.domain.activity import Event
 from provd.domain.notifications import TOPICS
 from provd.health import watch
@@ -135,6 +137,12 @@ async def test_a_degraded_pool_counts_and_one_that_cannot_be_read_is_not_well(tm
         for _ in range(2):
             nodes, attention = await health(world)
         assert (nodes["pve3"]["status"], "unknown" in attention) == ("unknown", True)
+        command = partial(provd, config=world.lab.configuration)
+        assert (await command("attention", "accept", "unknown:pve3")).status == 0
+        assert "unknown:pve3 (accepted by" in (await command("attention", "list")).out
+        assert (await command("cluster", "status")).status == 0
+        assert (await command("attention", "reopen", "unknown:pve3")).status == 0
+        assert (await command("cluster", "status")).status == 3
 
 
 async def test_nodes_that_refuse_provd_are_unknown_and_silent_ones_are_offline(tmp_path):
@@ -173,15 +181,35 @@ async def test_a_single_node_without_quorum_needs_attention(tmp_path):
         await world.when(partial(world.call, "GET", "/api/cluster"), lambda found: found["quorate"] is False)
 
 
-async def test_a_death_that_cannot_be_saved_is_not_hidden(tmp_path):
-    async with all_online(cluster_with(tmp_path, 3, members=2)) as (world, [machine], _):
-        await health(world)
-        resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (1, -1))
-        await world.power_off(machine)
-        await world.when(partial(health, world, look=False), lambda found: "outdated" in found[1])
-        resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (-1, -1))
-        found = await world.when(partial(health, world, look=False), lambda now: "outdated" not in now[1])
-        assert found[0]["pve3"]["status"] == "offline"
+async def test_a_death_that_cannot_be_saved_is_shown_and_notified(tmp_path):
+    hook = WebServer()
+
+    async def news_of_node():
+        while not (request := await hook.received()).json["type"].startswith("node."):
+            pass
+        return request.path, request.json["type"], request.json["data"]["hostname"]
+
+    async def add_target(name):
+        target = {"webhook": f"http://127.0.0.1:{hook.port}/{name}", "secret": SECRET}
+        await world.call("PATCH", "/api/settings", {"settings": {f"notify.{name}": target}})
+
+    async with all_online(cluster_with(tmp_path, 3, members=2)) as (world, [machine], [host]):
+        with hook.up():
+            await add_target("old")
+            assert (await provd("settings", "test", "notify.old", config=world.lab.configuration)).status == 0
+            resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (1, -1))
+            await world.power_off(machine)
+            assert await news_of_node() == ("/old", Event.NODE_OFFLINE, "pve3")
+            nodes, attention = await health(world, look=False)
+            assert attention.keys() >= {"outdated", "offline"}
+            assert nodes["pve3"]["status"] == (await world.host(host))["health"]["status"] == "offline"
+
+            resource.prlimit(world.daemon.pid, resource.RLIMIT_FSIZE, (-1, -1))
+            found = await world.when(partial(health, world, look=False), lambda now: "outdated" not in now[1])
+            assert found[0]["pve3"]["status"] == "offline"
+            await until_notified(world, Event.NODE_OFFLINE)
+            await add_target("new")
+            assert await news_of_node() == ("/new", Event.NODE_OFFLINE, "pve3")
 
 
 async def test_a_maintenance_does_not_excuse_a_lost_quorum(tmp_path):

@@ -1,0 +1,56 @@
+"""The owner accepts a lasting condition, and names a heartbeat service."""
+
+from functools import partial
+
+from playwright.sync_api import expect
+
+from browser.homelab import open_homelab
+from browser.pages import open_page
+from endtoend.forked import start_provd
+from notifications.receivers import WebServer
+from provd.health.concerns import CHECK_CLUSTER, Concern
+from provd.web.hosts import health
+
+
+def with_concerns():
+    """Runs in the process of the daemon."""
+    lasting = partial(Concern, name="pinned", action=CHECK_CLUSTER, can_accept=True)
+    health.findings_of = lambda _: [
+        Concern(name="quorum", message="The cluster has no quorum.", action=CHECK_CLUSTER, is_urgent=True),
+        *(lasting(subject=name, message=f"{name} is pinned to an old kernel.") for name in ("pve1", "pve2")),
+    ]
+
+
+def test_an_owner_prepares_to_look_away(tmp_path, monkeypatch, visit, screenshots):
+    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=with_concerns))
+    with open_homelab(tmp_path / "lab") as lab:
+        lab.start()
+        page = visit(lab, motion="reduce")
+        accept_and_reopen(page, screenshots)
+        set_try_and_remove_heartbeat(page)
+        page.close()
+
+
+def accept_and_reopen(page, screenshots):
+    open_page(page, "/")
+    page.locator("#concern-pinned-pve1").get_by_role("button", name="Accept").click()
+    page.locator("#accepted summary").click()
+    expect(page.locator("#attention li")).to_have_count(2)
+    screenshots.look(page, "open and accepted conditions")
+    page.get_by_role("button", name="Reopen").click()
+    expect(page.locator("#attention li")).to_have_count(3)
+
+
+def set_try_and_remove_heartbeat(page):
+    service = WebServer(answer=b"OK")
+    open_page(page, "/settings")
+    card = page.locator("#heartbeat")
+    with service.up():
+        card.get_by_label("Ping or push URL").fill(f"http://127.0.0.1:{service.port}/ping/t0ken")
+        card.get_by_role("button", name="Save").click()
+        card.get_by_role("button", name="Call it now").click()
+        expect(card).to_contain_text("has accepted the call")
+    assert service.requests.get_nowait().path == "/ping/t0ken"
+    card.get_by_role("button", name="Remove").click()
+    page.locator("dialog[open]").get_by_role("button", name="Remove").click()
+    expect(page.locator("#heartbeat-state")).to_have_count(0)
