@@ -7,7 +7,7 @@ import resource
 import signal
 from collections.abc import Awaitable, Callable, Iterator, Mapping, Sequence
 from contextlib import closing, contextmanager, nullcontext
-from datetime import datetime
+from datetime import datetime, timedelta
 from functools import partial
 from importlib import import_module
 from pathlib import Path
@@ -19,7 +19,10 @@ from attrs import evolve, frozen
 from provd.cluster.credentials.files import credentials_dir
 from provd.config.provisioning import Config, read_credential
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.duties import Duty
 from provd.domain.errors import InUse
+from provd.health import own_work
+from provd.health.watch import WATCH
 from provd.images.tool_access import ServedFiles
 from provd.netboot import boot_servers
 from provd.notifications import certificates, pending_updates
@@ -33,6 +36,7 @@ from provd.store import activity
 from provd.store.background import contained, keep_running, keep_serving
 from provd.store.cluster import rejoins, snapshots
 from provd.store.database import Db, now
+from provd.store.duties.roster import Assignment
 from provd.store.duties.running import run_duties
 from provd.store.reserve import fill_reserve
 from provd.store.retry import until_available
@@ -49,6 +53,14 @@ from provd.web.service.status import watch_health
 from provd.wiring import open_parts
 
 log = logging.getLogger("provd")
+
+PRUNE = Duty(
+    name="history",
+    done="cleaned up its database",
+    every=timedelta(hours=1),
+    retry=timedelta(minutes=1),
+    overdue_after=timedelta(days=1),
+)
 
 
 @frozen
@@ -97,6 +109,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         config = evolve(config, certificate_fingerprint=fingerprint)
     async with open_parts(config, environ) as parts, trio.open_nursery() as services:
         trio.lowlevel.add_instrument(parts.loop_delay)
+        add_duties(parts, https_expiry(config))
         # Every task runs in one of these, so that only a failure to start ends the daemon.
         running, serving = partial(keep_running, parts.fleet), partial(keep_serving, parts.fleet)
         await services.start(stop_on_signal, services.cancel_scope, parts)
@@ -119,15 +132,12 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
             network_boot = partial(boot_servers.serve, config, parts.boot, parts.boot_policy)
             await services.start(serving, "network boot", network_boot)
         services.start_soon(running, "the inventory's outbox", partial(deliver_to_inventory, parts, environ))
-        services.start_soon(run_duties, parts.fleet)
         services.start_soon(running, "the cluster watch", parts.cluster_monitor.serve)
         services.start_soon(running, "the watch of the nodes", parts.node_watch.serve)
         services.start_soon(running, "the watch of the pools", parts.node_watch.serve_pools)
         services.start_soon(running, "the renewal of the API token", parts.own_token.serve)
         services.start_soon(running, "the notifications", parts.notifier.serve)
         services.start_soon(running, "the alarms", partial(parts.judge.serve, partial(findings_of, parts)))
-        member_hardware = MemberHardware(parts.fleet, parts.cluster_connection)
-        services.start_soon(running, "the hardware check", member_hardware.serve)
         services.start_soon(running, "the copies of provd", parts.recovery.copies.serve)
         services.start_soon(running, "the lock-out of the former provd", parts.recovery.handover.serve)
         services.start_soon(running, "the check for a takeover", parts.recovery.copies.lockout.serve)
@@ -135,8 +145,6 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         services.start_soon(running, "the clean-up of test machines", parts.selftest_machines.serve)
         announce = partial(pending_updates.serve, parts.fleet, parts.pending_updates.members)
         services.start_soon(running, "the notification of pending updates", announce)
-        watch = partial(certificates.serve, parts.fleet, parts.cluster_monitor, https_expiry(config))
-        services.start_soon(running, "the certificate check", watch)
         app = create_app(parts)
         web = on_copies(partial(server.serve, app, tls=tls), listeners.web)
         await services.start(serving, "the web server", web)
@@ -146,15 +154,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
 
         watchdog = partial(systemd.feed_watchdog, systemd.watchdog_interval(environ))
         services.start_soon(running, "the watchdog", watchdog)
-        services.start_soon(running, "the hourly clean-up", partial(prune, parts))
-        upkeep = Upkeep(
-            parts.old_system.snapshots,
-            parts.old_system.archives,
-            parts.change_signal,
-            parts.cluster_connection.clock_doubt,
-        )
-        services.start_soon(running, "the clean-up of saved files", upkeep.clean)
-        services.start_soon(running, "the check of the saved settings", upkeep.verify)
+        services.start_soon(run_duties, parts.fleet)
         sign_in = partial(first_access.log_sign_in_links, config, parts.store)
         services.start_soon(running, "the sign-in link", sign_in)
         services.start_soon(running, "the check of URL and clock", parts.background_checks.watch)
@@ -167,6 +167,22 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         trio.lowlevel.remove_instrument(parts.loop_delay)
         services.cancel_scope.cancel(reason="the settings changed")
     return changed
+
+
+def add_duties(parts: Parts, https_end: datetime | None) -> None:
+    """Those that no part has added itself."""
+    fleet, old_system, connection = parts.fleet, parts.old_system, parts.cluster_connection
+    check_certificates = partial(certificates.check, fleet, parts.cluster_monitor, https_end)
+    own_work.add_duties(fleet)
+    for one in (
+        Assignment(WATCH),
+        Assignment(pending_updates.ANNOUNCING),
+        Assignment(certificates.CERTIFICATES, lambda _: check_certificates(), at_start=True),
+        Assignment(PRUNE, lambda _: prune(parts), at_start=True),
+        MemberHardware(fleet, connection).assignment,
+        *Upkeep(old_system.snapshots, old_system.archives, connection.clock_doubt).assignments,
+    ):
+        fleet.duties.add(one)
 
 
 def on_copies(
@@ -256,7 +272,7 @@ async def resume_operations(
 
 
 async def prune(parts: Parts) -> None:
-    """Delete old activity rows, old snapshots and expired keys of failed joins, every hour."""
+    """Delete old activity rows, old snapshots and expired keys of failed joins."""
 
     def forget(confirmed: datetime | None, db: Db) -> None:
         activity.prune(db, now())
@@ -264,11 +280,9 @@ async def prune(parts: Parts) -> None:
             rejoins.forget_expired(db, confirmed)
         snapshots.prune(db)
 
-    while True:
-        confirmed = await confirmed_time(parts.cluster_connection.clock_doubt)
-        await until_available("the hourly clean-up", partial(parts.store.write, partial(forget, confirmed)))
-        fill_reserve(parts.config.paths.state_dir)
-        await trio.sleep(3600)
+    confirmed = await confirmed_time(parts.cluster_connection.clock_doubt)
+    await until_available("the hourly clean-up", partial(parts.store.write, partial(forget, confirmed)))
+    fill_reserve(parts.config.paths.state_dir)
 
 
 async def stop_on_signal(

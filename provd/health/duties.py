@@ -1,27 +1,33 @@
 """Makes a concern of each overdue duty."""
 
 from collections.abc import Collection, Iterator, Mapping
+from datetime import datetime, timedelta
 
 from provd.domain.activity import Event
-from provd.domain.checks import blocked
+from provd.domain.checks import Check, blocked
 from provd.domain.duties import Standing, Verdict
 from provd.domain.hosts import Host
+from provd.domain.operations import Operation
 from provd.health.concerns import Action, Concern, Finding, Unseen
+
+COMMON_CAUSES = ("threads", "database")
+"""These concerns stop nearly all other duties."""
+LONGEST_OPERATION = timedelta(days=2)
 
 
 def of_duties(
     standings: Collection[Standing], hosts: Collection[Host], others: Collection[Finding]
 ) -> Iterator[Finding]:
     """Only a success ends such a concern. `others` may already name the cause."""
-    known = {(one.name, one.subject) for one in others if isinstance(one, Concern)}
+    known = {key for one in others if isinstance(one, Concern) for key in _explained_by(one)}
+    known |= {(one.duty.name, one.subject) for one in standings if one.verdict is Verdict.OVERDUE}
     by_name = {host.hostname: host for host in hosts}
     errors: set[tuple[str, str]] = set()
     behind = [one for one in standings if one.verdict is not Verdict.ON_TIME]
     for one in sorted(behind, key=lambda one: one.record.late_since or one.record.gap_since):
         duty, error = one.duty, (one.subject, one.record.error)
-        is_covered = any(
-            (name, subject) in known for name in duty.covered_by for subject in ("", one.subject)
-        )
+        causes = duty.covered_by if duty.is_vital else (*duty.covered_by, *COMMON_CAUSES)
+        is_covered = any((name, subject) in known for name in causes for subject in ("", one.subject))
         # A node that refuses SSH fails several duties alike. Programs may wait for an event of its own.
         is_repeated = duty.of_nodes and error in errors and duty.event is Event.CONCERN_BEGAN
         if one.verdict is not Verdict.OVERDUE or is_covered or is_repeated:
@@ -30,6 +36,37 @@ def of_duties(
         if one.record.error:
             errors.add(error)
         yield _concern(one, by_name)
+
+
+def of_operations(active: Collection[Operation], nodes: Collection[str], at: datetime) -> Iterator[Concern]:
+    """An operation excuses the duties of its node, so it must not last for ever in silence."""
+    for one in active:
+        if one.hostname in nodes and not one.paused and at - one.started_at >= LONGEST_OPERATION:
+            # Without a host, because concerns of a busy host are not notified.
+            yield Concern(
+                name="stalled",
+                subject=one.hostname,
+                message=f"Operation {one.id} has been running since {one.started_at:%Y-%m-%d}. "
+                f"provd neither saves nor checks {one.hostname} meanwhile.",
+                action=Action(
+                    label="Open the operation",
+                    href=f"/ops/{one.id}",
+                    command=f"provd operation show {one.id}",
+                    advice="Give it what it waits for, or cancel it.",
+                ),
+                grace=timedelta(hours=1),
+            )
+
+
+def _explained_by(concern: Concern) -> list[tuple[str, str]]:
+    """Pairs of an entry of `covered_by` and a subject. A concern about several nodes has them as facts."""
+    if concern.name in COMMON_CAUSES and concern.check is not None and not concern.check.blocks:
+        return []  # A database that was deleted and written again stops nothing.
+    return [(concern.id, ""), *((concern.name, one) for one in (concern.subject, *concern.facts))]
+
+
+def vital_check(standing: Standing) -> Check:
+    return blocked(standing.duty.name, standing.gap, advice=standing.duty.advice)
 
 
 def _concern(standing: Standing, hosts: Mapping[str, Host]) -> Concern:
@@ -49,7 +86,7 @@ def _concern(standing: Standing, hosts: Mapping[str, Host]) -> Concern:
         action=action,
         host=host,
         is_urgent=duty.is_vital,
-        check=blocked(duty.name, standing.gap, advice=action.in_words) if duty.is_vital else None,
+        check=vital_check(standing) if duty.is_vital else None,
         can_accept=duty.can_accept,
         event=duty.event,
     )

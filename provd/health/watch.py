@@ -15,6 +15,7 @@ from provd.cluster.ssh import certificate
 from provd.cluster.ssh.member_keys import reported_keys
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.duties import Duty
 from provd.domain.errors import ClusterFailed, SshFailed, StoreError
 from provd.domain.health import Contact, Health, Reading, Status, health_of
 from provd.domain.hosts import Host
@@ -35,6 +36,15 @@ GRACE = timedelta(seconds=15)
 """A restart of corosync or pveproxy takes less."""
 POOLS_SOON, POOLS_EVERY = 60.0, 600.0
 AT_ONCE = 4
+
+WATCH = Duty(
+    name="watch",
+    done="looked whether the nodes are online",
+    every=timedelta(seconds=EVERY),
+    overdue_after=timedelta(minutes=5),
+    catch_up=timedelta(minutes=5),
+    is_vital=True,
+)
 
 Note = tuple[Event, Level, str]
 Decide = Callable[[Db, Mapping[str, Reading]], tuple[dict[str, Reading], list[NewActivity]]]
@@ -101,6 +111,7 @@ class NodeWatch:
             active = self._active()
             if await self.look(is_routine=True):
                 self.monitor.hurry()
+            await self.fleet.duties.report(WATCH)
             with trio.move_on_after(EVERY):
                 while True:
                     changed = self.fleet.change_signal.next()

@@ -7,7 +7,7 @@ are imported again. An import from a path resumes when it is started again.
 import logging
 from collections.abc import AsyncIterator, Awaitable, Callable, Sequence
 from contextlib import asynccontextmanager, suppress
-from datetime import datetime
+from datetime import datetime, timedelta
 from enum import StrEnum
 from functools import partial
 from itertools import count
@@ -18,6 +18,7 @@ from attrs import define, field
 
 from provd.config.provisioning import Config
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.duties import Duty
 from provd.domain.errors import BadImage, Conflict, Invalid, NotFound, ProvdError
 from provd.images.fetch import Fetcher, Source
 from provd.images.files import parse_name, parse_sha256
@@ -27,6 +28,7 @@ from provd.images.tools import Tool
 from provd.images.uploads import Upload, Uploads
 from provd.store.background import contained, keep_running
 from provd.store.database import now
+from provd.store.duties.roster import Assignment
 from provd.store.host_changes import Fleet
 from provd.store.images import Image
 
@@ -35,7 +37,12 @@ log = logging.getLogger("provd.images")
 KEPT = 20
 """Finished jobs to keep in the list."""
 MOST = 16
-CLEAN_UP_SECONDS = 24 * 3600.0
+CLEAN_UP = Duty(
+    name="images",
+    done="cleaned up its image directory",
+    every=timedelta(days=1),
+    overdue_after=timedelta(days=2),
+)
 WRITE_DOWN_SECONDS = 20.0
 
 
@@ -305,21 +312,21 @@ async def open_image_jobs(config: Config, fleet: Fleet) -> AsyncIterator[ImageJo
         jobs = ImageJobs(library, uploads, nursery)
         jobs.resume(unfinished)
         nursery.start_soon(
-            keep_running, fleet, "the clean-up of images", partial(_clean_up, library, fetcher)
+            keep_running, fleet, "the search for missing drivers", partial(_add_drivers, library)
         )
+        # The start has just cleaned up, and the first import should not have to wait.
+        fleet.duties.add(Assignment(CLEAN_UP, lambda _: _clean_up(library, fetcher), pause=600))
         yield jobs
         nursery.cancel_scope.cancel(reason="provd stops")
 
 
-async def _clean_up(library: ImageLibrary, fetcher: Fetcher) -> None:
+async def _add_drivers(library: ImageLibrary) -> None:
     try:
         await library.add_missing_drivers()
     except ProvdError as exc:
         log.warning("cannot add the drivers for the live system: %s", exc)
-    while True:
-        await trio.sleep(CLEAN_UP_SECONDS)
-        try:
-            await library.clean_up()
-            await fetcher.clean_up()
-        except ProvdError as exc:
-            log.warning("cannot clean up the image directory: %s", exc)
+
+
+async def _clean_up(library: ImageLibrary, fetcher: Fetcher) -> None:
+    await library.clean_up()
+    await fetcher.clean_up()

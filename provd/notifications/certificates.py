@@ -3,28 +3,31 @@
 from collections.abc import Iterator, Sequence
 from datetime import datetime, timedelta
 
-import trio
-
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.cluster import Certificate
+from provd.domain.duties import Duty
 from provd.store.database import now
 from provd.store.host_changes import Fleet
 
 OVERDUE = timedelta(days=12)
 """Before the end. Proxmox VE renews its certificates in the last two weeks, ACME clients a month before."""
-EVERY = 3600.0
+
+CERTIFICATES = Duty(
+    name="certificates",
+    done="checked when the certificates expire",
+    every=timedelta(hours=1),
+    overdue_after=timedelta(days=2),
+)
 
 
-async def serve(fleet: Fleet, monitor: ClusterMonitor, own: datetime | None) -> None:
-    """Check hourly until cancelled. `own`: the end of the HTTPS certificate that provd serves."""
-    while True:
-        survey = monitor.last.survey if monitor.last is not None else None
-        for message in expiring(own, survey.certificates if survey is not None else (), now()):
-            await fleet.note_once(
-                NewActivity(event=Event.CERTIFICATE_EXPIRES, message=message, level=Level.WARNING)
-            )
-        await trio.sleep(EVERY)
+async def check(fleet: Fleet, monitor: ClusterMonitor, own: datetime | None) -> None:
+    """`own`: the end of the HTTPS certificate that provd serves."""
+    survey = monitor.last.survey if monitor.last is not None else None
+    for message in expiring(own, survey.certificates if survey is not None else (), now()):
+        await fleet.note_once(
+            NewActivity(event=Event.CERTIFICATE_EXPIRES, message=message, level=Level.WARNING)
+        )
 
 
 def expiring(own: datetime | None, members: Sequence[Certificate], at: datetime) -> Iterator[str]:

@@ -8,6 +8,7 @@ import trio
 
 from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.updates import Package, Updates
+from provd.domain.duties import Duty
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind
 from provd.domain.text.wording import counted, listed
@@ -19,6 +20,13 @@ from provd.store.host_changes import Change, Fleet
 EVERY = 300.0
 """Longer than a member may take to answer."""
 PAUSE = timedelta(days=1)
+
+ANNOUNCING = Duty(
+    name="update_news",
+    done="looked for new updates to notify",
+    every=timedelta(seconds=EVERY),
+    overdue_after=timedelta(days=2),
+)
 
 Pending = Mapping[str, Sequence[Package]]
 """By host name, without the members that have none."""
@@ -34,6 +42,7 @@ async def serve(
         if pending == before and (message := fleet.store.read(partial(_due, pending, clock()))):
             await fleet.change(partial(_announce, pending, message, clock()))
         before = pending
+        await fleet.duties.report(ANNOUNCING)
         await trio.sleep(EVERY)
 
 

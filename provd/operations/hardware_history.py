@@ -5,7 +5,8 @@ fail at any time.
 """
 
 from collections.abc import Callable
-from contextlib import suppress
+from datetime import timedelta
+from functools import partial
 
 import trio
 from attrs import evolve
@@ -13,11 +14,15 @@ from attrs import evolve
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.status.survey import read_disks, read_online_nodes
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.duties import Duty
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.machines.hardware import Disk, Hardware, with_listed
 from provd.store import hosts
+from provd.store.cluster import node_readings
+from provd.store.duties.excuses import cluster_excuse
+from provd.store.duties.roster import Assignment
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import hardware
 
@@ -25,7 +30,20 @@ EVERY = 600.0
 """Seconds between checks for restarted members."""
 LONGEST = 24 * 3600.0
 """A member that does not restart is asked after this time."""
-LOOK_SECONDS = 300.0
+
+HARDWARE = Duty(
+    name="hardware",
+    done="read the memory and the disks of all nodes",
+    every=timedelta(seconds=EVERY),
+    deadline=timedelta(minutes=5),
+    overdue_after=timedelta(days=1),
+    can_accept=True,
+    covered_by=("survey",),
+    advice="It would miss a lost disk. Make sure that Proxmox VE can show the page Disks of each node.",
+    label="Check the cluster",
+    command="provd cluster check",
+    href="/cluster",
+)
 
 
 def record_hardware(change: Change, host_id: HostId, step: Callable[[Hardware], Hardware]) -> None:
@@ -52,18 +70,25 @@ class MemberHardware:
         self._asked: dict[HostId, float] = {}
         """When each host was asked last."""
 
-    async def serve(self) -> None:
-        """Check repeatedly, until cancelled."""
-        while True:
-            await trio.sleep(EVERY)
-            with trio.move_on_after(LOOK_SECONDS), suppress(ClusterFailed):  # which the cluster check reports
-                await self.look()
+    @property
+    def assignment(self) -> Assignment:
+        def subjects() -> list[str]:
+            return [""] if store.read_cached(node_readings.everyone) else []
 
-    async def look(self) -> None:
-        """Ask the cluster about members that have restarted since the last time, and about all once a day."""
+        store = self._fleet.store
+        return Assignment(
+            HARDWARE, lambda _: self.look(), subjects, partial(cluster_excuse, store), pause=EVERY / 2
+        )
+
+    async def look(self) -> str:
+        """Ask the cluster about members that have restarted since the last time, and about all once a day.
+
+        Returns the errors of single members.
+        """
         ready = [host for host in self._fleet.store.read(hosts.everyone) if host.state is State.READY]
         if not ready:
-            return
+            return ""
+        errors = []
         member = await self._connection.member()
         nodes = {node.node.lower(): node for node in await read_online_nodes(member)}
         for host in ready:
@@ -71,9 +96,12 @@ class MemberHardware:
             since = trio.current_time() - self._asked.get(host.id, -LONGEST)
             if node is None or since < min(node.uptime, LONGEST):
                 continue
-            with suppress(ClusterFailed):
+            try:
                 await self._record(host, node.maxmem >> 20, await read_disks(member, node.node))
                 self._asked[host.id] = trio.current_time()
+            except ClusterFailed as exc:
+                errors.append(f"{host.hostname}: {exc}")
+        return "; ".join(errors)
 
     async def _record(self, host: Host, memory_mib: int, disks: tuple[Disk, ...]) -> None:
         def write(change: Change) -> None:

@@ -1,6 +1,7 @@
 """Gives provd a new API token over SSH, and renews one that expires."""
 
-from datetime import datetime
+from datetime import datetime, timedelta
+from functools import partial
 
 import trio
 from attrs import frozen
@@ -12,8 +13,11 @@ from provd.cluster.connection import ClusterConnection
 from provd.cluster.credentials import commands
 from provd.cluster.credentials.api_token import ApiToken
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.duties import Duty
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.store.database import now
+from provd.store.duties.excuses import cluster_excuse
+from provd.store.duties.roster import Assignment
 from provd.store.host_changes import Change, Fleet
 from provd.store.retry import retry_delay
 from provd.system.ssh import Session
@@ -24,6 +28,19 @@ LONGEST_SLEEP = 3600.0
 """Trio's clock stands still while the machine sleeps."""
 QUIET_FAILURES = 5
 """So many attempts take a little longer than the restart of a node."""
+
+TOKEN = Duty(
+    name="token",
+    done="been able to renew its API token",
+    every=timedelta(seconds=LONGEST_SLEEP),
+    overdue_after=timedelta(days=1),
+    catch_up=timedelta(seconds=2 * LONGEST_SLEEP),
+    covered_by=("quorum",),
+    advice="It needs SSH to a node with quorum.",
+    label="Check the cluster",
+    command="provd cluster check",
+    href="/cluster",
+)
 
 
 async def create_token(session: Session, user: str, present: ApiToken | None = None) -> ApiToken:
@@ -42,6 +59,17 @@ class OwnToken:
     admin: ClusterAdmin
     fleet: Fleet
     logins: Logins
+
+    def __attrs_post_init__(self) -> None:
+        excuse = partial(cluster_excuse, self.fleet.store)
+        self.fleet.duties.add(
+            Assignment(TOKEN, subjects=lambda: [""] if self._lifetime else [], excuse=excuse)
+        )
+
+    @property
+    def _lifetime(self) -> tuple[datetime, datetime] | None:
+        token = self.access.credentials.token
+        return token.lifetime if token is not None else None
 
     async def issue(self, session: Session) -> ApiToken:
         """Create provd's user if it is missing, and a new token, and use that from now on.
@@ -67,17 +95,17 @@ class OwnToken:
         failures = 0
         while True:
             changed = self.fleet.change_signal.next()
-            token = self.access.credentials.token
-            lifetime = token.lifetime if token is not None else None
-            if lifetime is None:
+            if (lifetime := self._lifetime) is None:
                 await changed.wait()
                 continue
             start, end = lifetime
             if (left := (start + (end - start) / 2 - now()).total_seconds()) > 0:
+                await self.fleet.duties.report(TOKEN)
                 with trio.move_on_after(min(left, LONGEST_SLEEP)):
                     await changed.wait()
                 continue
             problem = await self._renew(needs_ticket=failures > 0 or end <= now())
+            await self.fleet.duties.report(TOKEN, error=problem)
             failures = failures + 1 if problem else 0
             if failures == QUIET_FAILURES:
                 await self._warn(end, problem)

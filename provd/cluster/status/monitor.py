@@ -2,7 +2,8 @@
 
 import math
 from collections.abc import Awaitable, Callable, Mapping, Sequence
-from datetime import datetime
+from datetime import datetime, timedelta
+from functools import partial
 from typing import Annotated, TypedDict
 
 import trio
@@ -17,10 +18,13 @@ from provd.config.provisioning import SshSection
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.checks import Check, CheckView, Result, blocked, checks_view, healthy, ok, warning
 from provd.domain.cluster.cluster import Cluster, Survey
+from provd.domain.duties import Duty
 from provd.domain.errors import ClusterFailed, Invalid, SshFailed
 from provd.store.cluster import departures, guest_tasks
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import now, timestamp
+from provd.store.duties.excuses import cluster_excuse
+from provd.store.duties.roster import Assignment
 from provd.store.host_changes import Fleet
 from provd.store.retry import retry_delay
 from provd.system.keys import KeyPair
@@ -42,6 +46,18 @@ SSH_SECONDS = 15.0
 """Time limit for the SSH login on a member."""
 
 UNREACHABLE = "unreachable"
+
+SURVEY = Duty(
+    name="survey",
+    done="checked the cluster",
+    every=timedelta(seconds=EVERY),
+    overdue_after=timedelta(hours=6),
+    covered_by=("quorum",),
+    advice="Restart provd if a check does not finish.",
+    label="Check the cluster",
+    command="provd cluster check",
+    href="/cluster",
+)
 
 
 @frozen(kw_only=True)
@@ -91,6 +107,8 @@ class ClusterMonitor:
         """When a periodic check has to ask each node again."""
         self._reported: Mapping[str, tuple[str, str]] = {}
         """The problems in the activity log that have not ended, as `troubles` returns them."""
+        excuse = partial(cluster_excuse, fleet.store)
+        fleet.duties.add(Assignment(SURVEY, subjects=lambda: [""] if self.can_check else [], excuse=excuse))
 
     @property
     def can_check(self) -> bool:
@@ -154,6 +172,8 @@ class ClusterMonitor:
         """Run `examine` and report changes in the activity log."""
         snapshot = await self.examine(check_ssh=check_ssh, is_routine=is_routine)
         await self._report(snapshot)
+        if self.can_check:
+            await self._fleet.duties.report(SURVEY, error=snapshot.failure)
         survey = snapshot.survey
         if survey is not None and survey.cluster is not None and survey.cluster.quorate:
             guests, at = survey.guests, survey.at

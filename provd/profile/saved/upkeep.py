@@ -1,19 +1,32 @@
 """Deletes the saved files that are no longer needed, and looks for damage in the others."""
 
 from collections.abc import Awaitable, Callable
-from datetime import datetime
+from datetime import datetime, timedelta
 
-import trio
-from attrs import frozen
+from attrs import field, frozen
 
+from provd.domain.duties import Duty, Record
 from provd.profile.saved.archives import Archives
 from provd.profile.saved.snapshots import SnapshotFiles
 from provd.store import hosts, operations
-from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, now
+from provd.store.duties.roster import Assignment
 
-CLEAN_SECONDS = 3600.0
-VERIFY_SECONDS = 24 * 3600.0
+CLEAN = Duty(
+    name="saved_files",
+    done="deleted the saved files that it no longer needs",
+    every=timedelta(hours=1),
+    retry=timedelta(minutes=1),
+    deadline=timedelta(hours=1),
+    overdue_after=timedelta(days=1),
+)
+VERIFY = Duty(
+    name="verification",
+    done="checked its saved settings for damage",
+    every=timedelta(days=1),
+    deadline=timedelta(hours=1),
+    overdue_after=timedelta(days=2),
+)
 LOOK_SECONDS = 1.0
 """The pause after a change, so that many changes cost one query."""
 
@@ -22,35 +35,34 @@ LOOK_SECONDS = 1.0
 class Upkeep:
     snapshots: SnapshotFiles
     archives: Archives
-    change_signal: ChangeSignal
     clock_doubt: Callable[[], Awaitable[str]]
+    _seen: set[tuple[str, int]] = field(init=False, factory=set)
 
-    async def clean(self) -> None:
-        """Until cancelled: hourly, and when a host was removed or an operation has ended."""
+    @property
+    def assignments(self) -> list[Assignment]:
+        return [
+            Assignment(CLEAN, self._clean, is_wanted=self._is_one_gone, pause=LOOK_SECONDS, at_start=True),
+            Assignment(VERIFY, self._verify, at_start=True),
+        ]
+
+    async def _clean(self, _: str) -> None:
         store = self.snapshots.store
-        while True:
-            seen = store.read(_owners)
-            await self.snapshots.sweep()
-            if self.archives.path.exists():
-                await self.archives.clean(store, await confirmed_time(self.clock_doubt))
-            with trio.move_on_after(CLEAN_SECONDS):
-                await self._until_one_is_gone(seen)
+        self._seen.clear()
+        self._seen.update(store.read(_owners))
+        await self.snapshots.sweep()
+        if self.archives.path.exists():
+            await self.archives.clean(store, await confirmed_time(self.clock_doubt))
 
-    async def verify(self) -> None:
-        """Until cancelled. Nothing else reads the snapshots of a dead member before they are needed."""
-        while True:
-            await self.snapshots.convert()
-            await self.snapshots.verify()
-            await trio.sleep(VERIFY_SECONDS)
+    async def _verify(self, _: str) -> None:
+        """Nothing else reads the snapshots of a dead member before they are needed."""
+        await self.snapshots.convert()
+        await self.snapshots.verify()
 
-    async def _until_one_is_gone(self, seen: set[tuple[str, int]]) -> None:
-        while True:
-            changed, present = self.change_signal.next(), self.snapshots.store.read(_owners)
-            if seen - present:
-                return
-            seen = present
-            await changed.wait()
-            await trio.sleep(LOOK_SECONDS)
+    def _is_one_gone(self, _subject: str, _record: Record) -> bool:
+        """Whether a host was removed or an operation has ended since the last clean-up."""
+        present = self.snapshots.store.read(_owners)
+        self._seen.update(present)
+        return self._seen != present
 
 
 async def confirmed_time(clock_doubt: Callable[[], Awaitable[str]]) -> datetime | None:

@@ -15,8 +15,10 @@ from provd.domain.operations import Kind
 from provd.domain.text.wording import counted
 from provd.health import concerns
 from provd.health.concerns import CHECK_PROVD, Action, Concern, Finding, Unseen, on_page
+from provd.health.duties import of_duties, of_operations
 from provd.store import hosts, operations
 from provd.store.cluster import guest_tasks
+from provd.store.database import now
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import as_shown
 from provd.web.hosts.host_views import attention_of
@@ -116,11 +118,20 @@ def cluster_health_view(parts: Parts, found: Sequence[Concern]) -> ClusterHealth
 
 
 def findings_of(parts: Parts) -> list[Finding]:
+    found = _conditions(parts)
+    return [
+        *found,
+        *of_duties(parts.fleet.duties.standings(), parts.store.read_cached(hosts.everyone), found),
+    ]
+
+
+def _conditions(parts: Parts) -> list[Finding]:
     unsaved = parts.node_watch.unsaved
     return [
         *([concerns.outdated(unsaved)] if unsaved is not None else []),
         *concerns.of_nodes(parts.node_watch.reports().values()),
         *_of_hosts(parts),
+        *of_operations(parts.store.read_cached(operations.active), parts.node_watch.reports(), now()),
         *_of_own_data(parts),
         *_of_provd(parts),
     ]

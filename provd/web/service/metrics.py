@@ -52,6 +52,7 @@ class Metrics(Collector):
             about_provd,
             about_hosts,
             about_health,
+            about_duties,
             about_operations,
             about_network_boot,
             about_notifications,
@@ -108,6 +109,18 @@ def about_health(parts: Parts) -> Iterator[Metric]:
     for labels, value in (accepted | {(one.name, one.subject): 1 for one in concerns}).items():
         each.add_metric(labels, value)
     yield each
+
+
+def about_duties(parts: Parts) -> Iterator[Metric]:
+    successes = GaugeMetricFamily(
+        "provd_duty_success_timestamp_seconds",
+        "When regular work last succeeded; 0 if never. Overdue work is in provd_concern.",
+        labels=["name", "subject"],
+    )
+    for one in parts.fleet.duties.standings():
+        at = one.record.succeeded_at
+        successes.add_metric([one.duty.name, one.subject], at.timestamp() if at else 0)
+    yield successes
 
 
 def about_operations(parts: Parts) -> Iterator[Metric]:

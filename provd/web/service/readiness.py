@@ -25,9 +25,11 @@ from provd.domain.checks import (
     unknown,
     warning,
 )
+from provd.domain.duties import Verdict
 from provd.domain.hosts import CLOCK_TOLERANCE
 from provd.domain.installation.products import Product
 from provd.domain.text.wording import capitalized, duration
+from provd.health.duties import vital_check
 from provd.images.files import IMPORT_AGAIN
 from provd.images.signed_loaders import SHIM
 from provd.netboot.shim_authorities import describe_authorities
@@ -315,6 +317,16 @@ def background_tasks(parts: Parts) -> Check | None:
     return warning("Background tasks", " ".join(failures), advice=advice)
 
 
+def vital_duties(parts: Parts) -> Check | None:
+    """It does not use the concerns, because their failure can be the cause."""
+    duties = parts.fleet.duties
+    for duty in (one.duty for one in duties.assignments.values() if one.duty.is_vital):
+        for one in duties.standings_of(duty):
+            if one.verdict is Verdict.OVERDUE:
+                return vital_check(one)
+    return None
+
+
 def stored_settings(parts: Parts) -> Check | None:
     if not (invalid := parts.settings.invalid):
         return None
@@ -332,6 +344,7 @@ HEALTH: tuple[Callable[[Parts], Check | None], ...] = (
     interface,
     public_url,
     background_tasks,
+    vital_duties,
 )
 """These are OK in a new installation."""
 

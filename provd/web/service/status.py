@@ -10,6 +10,7 @@ from quart import Blueprint
 
 from provd import __version__
 from provd.domain.checks import Check, CheckView, Result, check_view, most_urgent_first
+from provd.domain.duties import Verdict
 from provd.domain.lifecycle import State
 from provd.store import hosts, operations
 from provd.system import systemd
@@ -60,13 +61,20 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_health() -> HealthView | Unavailable[HealthView]:
         """Report whether provd can do its work, for monitoring."""
-        found = problems(parts, HEALTH)
+        found = most_urgent_first([*problems(parts, HEALTH), *_overdue(parts)])
         view = HealthView(
-            status=found[0].result if found else Result.OK, problems=[check.name for check in found]
+            status=found[0].result if found else Result.OK,
+            problems=list(dict.fromkeys(check.name for check in found)),
         )
         return Unavailable(view) if view["status"] is Result.BLOCKED else view
 
     return routes
+
+
+def _overdue(parts: Parts) -> list[Check]:
+    """The concerns about duties. Anyone can ask, so they are only collected if there can be one."""
+    names = {one.duty.name for one in parts.fleet.duties.standings() if one.verdict is Verdict.OVERDUE}
+    return [as_check(one) for one in concerns_of(parts) if one.name in names] if names else []
 
 
 def problems(parts: Parts, checks: Sequence[Callable[[Parts], Check | None]] = CHECKS) -> Sequence[Check]:

@@ -161,7 +161,7 @@ class Replace(Rebuild):
 
     async def rebuild(self):
         if self.world.member_states().get(NAME):
-            await self.world.client.post(f"{HOST}/snapshots")  # A half-restored system is refused.
+            await self.world.client.post(f"{HOST}/snapshots")  # Pinned settings still win.
         with self.world.cluster.edit() as state:
             for guest in state.guests:
                 guest.status = "stopped"

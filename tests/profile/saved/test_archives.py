@@ -24,6 +24,7 @@ from provd.profile.saved import archives as module
 from provd.profile.saved.upkeep import Upkeep, confirmed_time
 from provd.store import hosts, operations
 from provd.store.database import now, open_store
+from provd.store.duties.running import run_duty
 from system.test_ssh import eventually
 from system.test_ssh import sshd as sshd
 from web.conftest import parts as parts
@@ -253,7 +254,9 @@ async def test_archives_are_deleted_with_their_host(member, nursery):
     member.put("a", b"text")
     await member.take("a")
     doubt = AsyncMock(return_value="no node answers")
-    nursery.start_soon(Upkeep(parts.old_system.snapshots, member.archives, parts.change_signal, doubt).clean)
+    clean, _ = Upkeep(parts.old_system.snapshots, member.archives, doubt).assignments
+    parts.fleet.duties.add(clean)
+    nursery.start_soon(run_duty, parts.fleet, clean)
     await trio.testing.wait_all_tasks_blocked()
     await parts.fleet.change(lambda change: hosts.remove(change.db, member.host.id))
     await eventually(lambda: not member.archives.of(member.host))
