@@ -310,6 +310,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 config=config, access=access, connection=connection, member_keys=member_keys, fleet=fleet
             )
             contents = Contents(config, environ, settings, server_types, notifier, access, store, seal)
+            recovery = Recovery.build(contents, connector, admin, monitor)
             node_watch = NodeWatch(fleet=fleet, connection=connection, admin=admin, monitor=monitor)
             parts = Parts(
                 config=config,
@@ -336,7 +337,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 ready_marker=ReadyMarker(access=access, fleet=fleet, survey=connection.survey),
                 cluster_creator=creator,
                 cluster_connector=connector,
-                recovery=Recovery.build(contents, connector, admin, monitor),
+                recovery=recovery,
                 member_importer=importer,
                 machine_adder=MachineAdder(
                     config=config,
@@ -392,7 +393,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                     operations,
                     installer_access,
                     trail.heard,
-                    WipeReports(fleet, installer_requests.identity, installer_requests.check_clock),
+                    WipeReports(fleet, installer_requests.identity, installer_requests.check_state),
                     disk_reports,
                     InstallerLogReports(fleet, operations, installer_requests.identity),
                 ),

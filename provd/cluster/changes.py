@@ -35,7 +35,8 @@ from provd.cluster.status.survey import (
 )
 from provd.cluster.status.versions import read_versions
 from provd.config.provisioning import SshSection
-from provd.domain.cluster.cluster import Cluster, Guest, HaService, ReplicationJob
+from provd.domain.cluster.baseline import Baseline
+from provd.domain.cluster.cluster import Cluster, Guest, HaService, Node, ReplicationJob
 from provd.domain.cluster.migration import Affinity, Migrations
 from provd.domain.cluster.versions import Versions
 from provd.domain.errors import ClusterFailed, HostKeyMismatch, SshFailed
@@ -44,7 +45,7 @@ from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.store.cluster.members import RememberedMember
 from provd.system.keys import KeyPair
-from provd.system.ssh import Completed, Session, connect
+from provd.system.ssh import Completed, Session, connect, learn_host_key
 
 LOGIN_SECONDS = 10.0
 """Time limit for the SSH login on one member, before the next one is tried."""
@@ -258,6 +259,17 @@ class ClusterAdmin:
             async with self.open_node(name) as session:
                 return parse_machine(await session.run(describe_command()))
         return None
+
+    async def is_reinstalled(self, node: Node, baseline: Baseline) -> bool:
+        """Whether a node that the cluster has just listed has another system than `baseline`."""
+        member = next((one for one in self._connection.remembered() if one.name == node.name), None)
+        if member is None:
+            return False
+        host_key = ""
+        if node.online and baseline.host_keys:
+            with suppress(SshFailed), trio.move_on_after(LOGIN_SECONDS):
+                host_key = (await learn_host_key(member.address, self._ssh.port)).line
+        return baseline.is_reinstalled(member.fingerprint, host_key)
 
     async def read_file(self, path: str) -> bytes:
         """A file that all members have. Raises `ClusterFailed`."""

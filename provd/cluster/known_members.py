@@ -12,6 +12,8 @@ from provd.cluster.access import ClusterAccess
 from provd.cluster.api.member import ClusterStatus, Member, NodeStatus, read_clock
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.errors import ClusterFailed, NotFound
+from provd.domain.lifecycle import State
+from provd.store import hosts
 from provd.store.cluster import accounts, departures, member_machines, members
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, Store, now
@@ -83,6 +85,10 @@ class KnownMembers:
             raise NotFound(f"provd knows no node {name}; known nodes: {names}")
 
         def write(db: Db) -> None:
+            for host in hosts.everyone(db):
+                # A host that is not ready needs the keys from its installation for the join.
+                if host.hostname == one.name.lower() and host.state is State.READY:
+                    hosts.set_host_keys(db, host.id, ())
             if is_configured(self._access.section, one):
                 members.pin_host_keys(db, one.name, [])
             else:

@@ -93,6 +93,8 @@ class Event(StrEnum):
     OPERATION_DONE = "operation.done"
     OPERATION_FAILED = "operation.failed"
     OPERATION_CANCELLED = "operation.cancelled"
+    OPERATION_NOT_COPIED = "operation.not_copied"
+    """A step that cannot be undone begins without a new recovery copy."""
     OPERATION_PAUSED = "operation.paused"
     """The database may be out of date: an operator has to resume or cancel it."""
     OPERATION_RESUMED = "operation.resumed"

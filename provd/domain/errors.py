@@ -88,6 +88,10 @@ class Conflict(Refused):
     """It already exists, or another operation uses it."""
 
 
+class Superseded(Conflict):
+    """Another provd has taken over, or a newer state exists. This one must change no machine."""
+
+
 class NeedsAnswer(Conflict):
     """The same request can succeed with `field`, for which a dialog or command asks.
 

@@ -125,7 +125,7 @@ class InstallerAccess:
 
     def _offered_task(self, db: Db, operation: Operation) -> str:
         """Empty: there is none."""
-        if operation.host_id in self._fleet.disarmed:
+        if self._fleet.withholds(operation.host_id):
             return ""
         offers = {"wipe": wipes.find(db, operation.id), "inspect": inspections.find(db, operation.id)}
         return next((task for task, one in offers.items() if one is not None and one.is_offered(now())), "")

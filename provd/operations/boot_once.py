@@ -45,6 +45,8 @@ class ToolStarter:
         if initrd is not None:
             self.tool_access.tools.get(initrd, ToolKind.INITRD)
 
+        await self.fleet.authority.require()
+
         def save(change: Change) -> BootOnce:
             host = hosts.get(change.db, host_id)
             if (busy := operations.busy(change.db, host)) is not None:
@@ -90,7 +92,7 @@ class ToolStarter:
 
     async def script(self, host: Host, address: str) -> str | None:
         """The script that boots the tool. None: nothing is set. Only the first request gets it."""
-        if self.find(host.id) is None:
+        if self.find(host.id) is None or self.fleet.withholds(host.id):
             return None
 
         def start(change: Change) -> BootOnce | None:

@@ -34,6 +34,7 @@ from provd.preflight.checks.qdevice import has_qdevice
 from provd.preflight.collect import Preflight
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport, run_checks
+from provd.store.cluster import baselines
 from provd.store.host_changes import Fleet
 
 
@@ -115,6 +116,8 @@ class RebuildStarter:
                 "cluster_password",
             )
         report, facts = await self.check(host_id, request)
+        if turn is not None:
+            await self._require_same_system(facts)
         unseen = _is_unseen(request, report)
         report.raise_if_blocked(
             forced=request.force is not None and not unseen,
@@ -127,6 +130,22 @@ class RebuildStarter:
         if request.cluster_password is not None:
             self.passwords.give(operation.id, request.cluster_password)
         return operation
+
+    async def _require_same_system(self, facts: Facts) -> None:
+        """An old record of a rollout can list a node as waiting, although it has had its turn."""
+        baseline = self.fleet.store.read(lambda db: baselines.of_turn(db, facts.host.id))
+        go_on = f"`provd cluster rollout resume --leave-out {facts.host.hostname}`"
+        admin = self.preflight.members.admin
+        if facts.member is not None and await admin.is_reinstalled(facts.member, baseline):
+            raise Conflict(
+                f"{facts.name} was reinstalled since the rollout began. Accept its new SSH host key with "
+                f"`provd cluster forget {facts.name}`, and go on without it: {go_on}"
+            )
+        if facts.restoration.unused is not None:
+            raise Conflict(
+                f"{facts.name} has left the cluster, and a rebuild would not restore its saved settings. Run "
+                f"`provd host replace {facts.host.hostname}`, and then {go_on}"
+            )
 
     async def check_member(self, host_id: HostId, options: MemberOptions) -> tuple[PreflightReport, Facts]:
         return await self.check(host_id, _member_request(options))

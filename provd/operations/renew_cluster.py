@@ -173,6 +173,7 @@ class ClusterRenewer:
         self, request: Request, by: str, kind: Kind = Kind.REBUILD, scheduled: Scheduled | None = None
     ) -> None:
         """Nothing starts if a host is blocked. Raises `BlockedByChecks`, and like `check`."""
+        await self.fleet.authority.require()
         checked = await self.check(request, kind, scheduled=scheduled is not None)
         for report, _ in checked:
             report.raise_if_blocked()
@@ -227,6 +228,7 @@ class ClusterRenewer:
 
     async def resume(self, by: str) -> None:
         """Hosts whose rebuild failed are rebuilt again. Raises `Conflict` if it is not paused."""
+        await self.fleet.authority.require()
 
         def write(change: Change) -> None:
             if not (renewal := _active(change)).paused:

@@ -18,12 +18,13 @@ runs again. A workflow whose last steps may fail first saves that it is done, an
 (`operations.decide`).
 
 If the database may be out of date, operations are paused: their hosts boot from disk until an operator
-resumes or cancels each operation. A resumed workflow continues as after a restart.
+resumes or cancels each operation. A resumed workflow is compared with the cluster, and continues as after a
+restart.
 """
 
 import logging
 from collections.abc import AsyncIterator, Callable, Collection, Iterable, Mapping
-from contextlib import asynccontextmanager
+from contextlib import asynccontextmanager, suppress
 from functools import partial
 from typing import Protocol
 
@@ -31,7 +32,7 @@ import trio
 from attrs import define, evolve, field
 
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.errors import Conflict, ProvdError, Reason, StoreUnavailable, leaves_of
+from provd.domain.errors import Conflict, ProvdError, Reason, StoreUnavailable, Superseded, leaves_of
 from provd.domain.hosts import Host, HostId, OperationId
 from provd.domain.lifecycle import ALL_STATES, SETTLED, Fact, State
 from provd.domain.operations import UNEXPLAINED, Kind, Operation, OperationOptions, Outcome
@@ -71,6 +72,12 @@ class Workflow(Protocol):
 
     async def run(self, operation: Operation) -> Reason | None:
         """Take the steps that are left. Returns what went wrong without failing the operation."""
+
+    async def before_resume(self, operation: Operation) -> None:
+        """Compare a paused operation with the cluster. Raises `Conflict` if it must not go on."""
+
+    async def before_cancel(self, operation: Operation) -> None:
+        """Record what a paused operation has left behind without knowing it."""
 
     def on_resume(self, change: Change, host: Host) -> None:
         """Offer the installer again if the host was waiting for it before the pause."""
@@ -126,6 +133,7 @@ class Operations:
             self._workflow.on_start(change, host, operation, chosen)
             return operation
 
+        await self._fleet.authority.require()
         operation = await self._fleet.change(begin)
         # No checkpoint since the commit, so that an operation in the database always runs in the nursery.
         self._launch(operation)
@@ -168,7 +176,10 @@ class Operations:
         self._stop_workflows(operation.id for operation in saved)  # some may have started meanwhile
 
     async def resume_paused(self, operation_id: OperationId, by: str) -> Operation:
-        """Raises `Conflict` if it is not paused."""
+        """Raises `Conflict` if it is not paused, or if provd or its record is outdated."""
+        if (paused := self._paused(operation_id)) is not None:
+            await self._fleet.authority.require()
+            await self._workflow.before_resume(paused)
 
         def write(change: Change) -> Operation:
             operation = operations.resume(change.db, operation_id)
@@ -198,6 +209,9 @@ class Operations:
 
         Raises `StoreUnavailable` if this cannot be saved in time. provd retries until it stops.
         """
+        with suppress(StoreUnavailable):
+            if (paused := self._paused(operation_id)) is not None:
+                await self._workflow.before_cancel(paused)
         await self._end(operation_id, Outcome.CANCELLED, Reason(f"cancelled by {by}"))
         return self._fleet.store.read(lambda db: operations.get(db, operation_id))
 
@@ -227,6 +241,11 @@ class Operations:
             f" this is not saved yet: {self._fleet.store.trouble or 'the disk is slow'}. provd keeps trying."
             " If provd restarts first, the operation resumes: cancel it again"
         )
+
+    def _paused(self, operation_id: OperationId) -> Operation | None:
+        """None: it is not paused, or only its clean-up is left."""
+        operation = self._fleet.store.read(lambda db: operations.get(db, operation_id))
+        return operation if operation.active and operation.paused and not operation.cleaning_up else None
 
     def _disarm(self, live: _Running) -> None:
         """The host boots from its local disk from now on, even before this is saved."""
@@ -283,9 +302,12 @@ class Operations:
                 await live.resumed.wait()
             if outcome := live.operation.cleaning_up:  # provd was restarted meanwhile
                 return outcome, live.operation.reason
-            with trio.CancelScope() as live.workflow_scope:
-                problem = await until_available(name, partial(self._workflow.run, live.operation))
-                return Outcome.DONE, problem or UNEXPLAINED
+            try:
+                with trio.CancelScope() as live.workflow_scope:
+                    problem = await until_available(name, partial(self._workflow.run, live.operation))
+                    return Outcome.DONE, problem or UNEXPLAINED
+            except Superseded as exc:
+                await self.pause(str(exc))
 
     async def _decide(self, operation: Operation, outcome: Outcome, reason: Reason) -> tuple[Outcome, Reason]:
         """Save the outcome before the clean-up, so that a restart cannot undo a cancellation."""

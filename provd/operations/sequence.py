@@ -19,6 +19,9 @@ from provd.domain.operations import Kind, Operation, OperationOptions, Outcome
 from provd.domain.steps import StepRow
 from provd.operations.kinds.registry import KINDS
 from provd.operations.leftovers import unpin_if_restored
+from provd.operations.old_state.catch_up import note_departure, note_moved_guests
+from provd.operations.old_state.comparison import require_current
+from provd.operations.old_state.copy_first import copy_first
 from provd.operations.runner import explain
 from provd.operations.steps.boot import INSTALL
 from provd.operations.steps.context import Context, Services
@@ -27,7 +30,7 @@ from provd.operations.steps.temporary_key import can_retry
 from provd.operations.unrecorded import derive_rows
 from provd.progress.failures import RETRY
 from provd.store import hosts, leftovers, operations, steps
-from provd.store.cluster import departures, snapshots
+from provd.store.cluster import baselines, departures, snapshots
 from provd.store.database import Db
 from provd.store.host_changes import Change
 
@@ -86,9 +89,20 @@ class Sequencer:
     def on_start(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
         kind = KINDS[operation.kind]
         rows = kind.plan(self._situation(change.db, host, options))
+        baselines.put(change.db, operation.id, host)
         kind.on_start(self.services, change, host, operation, options)
         steps.put(change.db, operation.id, rows)
         steps.start_next(change.db, operation.id, change.at)
+
+    async def before_resume(self, operation: Operation) -> None:
+        context = self.services.context(operation)
+        await require_current(context)
+        await note_moved_guests(context)
+
+    async def before_cancel(self, operation: Operation) -> None:
+        context = self.services.context(operation)
+        await note_moved_guests(context)
+        await note_departure(context)
 
     def on_resume(self, change: Change, host: Host) -> None:
         operation = operations.active_on(change.db, host.id)
@@ -119,6 +133,8 @@ class Sequencer:
                 context = evolve(context, login=login)
             else:
                 await login.aclose()
+            if step.is_irreversible:
+                await copy_first(context, step.title)
             try:
                 outcome, detail = Outcome.DONE, await step.do(context) or ""
             except Incomplete as exc:

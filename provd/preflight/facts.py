@@ -13,6 +13,7 @@ from provd.config.provisioning import SshSection
 from provd.config.server_types import ServerType
 from provd.domain.checks import Check, blocked, warning
 from provd.domain.cluster.recognition import Lookup
+from provd.domain.cluster.snapshot import Snapshot
 from provd.domain.cluster.untested import Untested
 from provd.domain.disks.contents import RUNNING_SYSTEM
 from provd.domain.disks.selection import DiskSelection
@@ -66,6 +67,8 @@ class Restoration:
     """Why provd could not read the old system."""
     last_saved: Settings | None = None
     """Of a node that does not run, and gets nothing back."""
+    unused: Snapshot | None = None
+    """The saved settings of a node that the cluster no longer lists, if the rebuild ignores them."""
     plan: Plan | None = None
     forecast: Forecast | None = None
     links: Mapping[int, str] = MappingProxyType({})

@@ -7,6 +7,7 @@ import trio
 from attrs import evolve, frozen
 
 from provd.config.provisioning import Config
+from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.snapshot import Snapshot
 from provd.domain.errors import ClusterFailed, ProfileFailed, SshFailed, StoreError
 from provd.domain.installation.layout import Layout
@@ -87,6 +88,10 @@ class RestorationReader:
             facts = self._with_installer_settings(facts, found.present)
             if saved is not None:
                 saved = _with_present_data(saved, found.present)
+        is_unlisted = isinstance(facts.survey, Survey) and facts.member is None
+        if is_unlisted and saved is None and restore is not Restore.CLEAN:
+            latest = self.old_system.store.read(lambda db: snapshots.latest(db, facts.host.id))
+            found = evolve(found, unused=latest)
         source = pinned if found.present is None and saved is not None else None
         if found.present is None and saved is None and facts.host.options.address is not None:
             source = self.old_system.store.read(lambda db: snapshots.latest(db, facts.host.id))

@@ -24,6 +24,7 @@ from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, Store, now
 from provd.store.duties.roster import Roster
+from provd.store.recovery.authority import Authority
 from provd.store.retry import PAUSE_SECONDS
 from provd.system.journal import log_context
 
@@ -93,6 +94,8 @@ class Fleet:
         self.store = store
         self.change_signal = change_signal
         self.duties = Roster(store)
+        self.authority = Authority()
+        """The recovery puts its own here, before anything is served."""
         self.disarmed: set[HostId] = set()
         """Hosts whose operation is ending. They boot from disk, whatever their state in the database."""
         self.resetting: set[HostId] = set()
@@ -235,8 +238,12 @@ class Fleet:
 
     def offers_installer(self, host: Host) -> bool:
         """Whether its operation waits until the installer has its answer file."""
-        waits = BOOTS[host.state] is Boots.INSTALLER and host.id not in self.disarmed
+        waits = BOOTS[host.state] is Boots.INSTALLER and not self.withholds(host.id)
         return waits and host.is_armed(now())
+
+    def withholds(self, host_id: HostId | None) -> bool:
+        """Whether the host gets nothing to boot and no order to erase, whatever the database says."""
+        return host_id in self.disarmed or bool(self.authority.refusal)
 
     def host(self, host_id: HostId | None) -> Host:
         if host_id is None:

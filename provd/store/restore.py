@@ -9,9 +9,10 @@ from pathlib import Path
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import StoreError
 from provd.domain.operations import Operation
-from provd.store import activity, auth, operations
+from provd.store import activity, auth
 from provd.store.backup import back_up
 from provd.store.database import connect, migrate, migrations, now, transaction
+from provd.store.recovery import takeover
 from provd.system.files import sync_path
 
 REASON = "the database was restored from a backup"
@@ -34,7 +35,7 @@ def restore(backup: Path, database: Path, *, original: Path | None = None) -> Se
         with closing(connect(new)) as db:
             migrate(db, migrations())
             with transaction(db):
-                paused = operations.pause_active(db, REASON)
+                paused = takeover.stand_still(db, REASON)
                 auth.sign_out_everyone(db)
                 news = f"the database was restored from {backup.name}; paused operations: {len(paused)}"
                 activity.append(db, NewActivity(event=Event.DATABASE_RESTORED, message=news), now())

@@ -4,13 +4,16 @@ import json
 from datetime import timedelta
 from pathlib import Path
 from shutil import copyfile, rmtree
+from unittest.mock import AsyncMock
 
 import pytest
 import trio
 
 from example_config import example_config
+from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
 from provd.daemon import resume_operations
+from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import Conflict, MachineRefused
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import BOOTS, REBUILD_STATES, Boots, Fact, State
@@ -44,6 +47,12 @@ FACTS = {
     State.READY: Fact.COMPLETED,
 }
 """What leads a host to each state."""
+
+
+@pytest.fixture(autouse=True)
+def cluster_without_the_host(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = Cluster(name="lab", version=1, quorate=True, nodes=())
+    monkeypatch.setattr(ClusterAdmin, "cluster", AsyncMock(return_value=cluster))
 
 
 async def start_rebuild(parts: Parts) -> Operation:

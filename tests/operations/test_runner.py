@@ -37,6 +37,11 @@ class ScriptedWorkflow:
     def on_start(self, change: Change, host: Host, operation: Operation, options: OperationOptions) -> None:
         change.offer_installer(host.id, change.at + timedelta(hours=1), "begun")
 
+    async def before_resume(self, operation: Operation) -> None:
+        await trio.lowlevel.checkpoint()
+
+    before_cancel = before_resume
+
     def on_resume(self, change: Change, host: Host) -> None:
         hosts.arm(change.db, host.id, change.at + timedelta(hours=1))
 

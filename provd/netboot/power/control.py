@@ -8,7 +8,7 @@ from attrs import frozen
 
 from provd.config.server_types import ServerTypes
 from provd.domain.activity import Event, Level, NewActivity
-from provd.domain.errors import Conflict
+from provd.domain.errors import Conflict, Superseded
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import State
 from provd.domain.machines.power import (
@@ -76,6 +76,7 @@ class PowerControl:
             )
         if action in CUTS_POWER and self.fleet.store.read(lambda db: wipes.is_erasing(db, host.id)):
             raise Conflict(f"the disks of {host.hostname} are being erased. Cancel the erasure first")
+        await self.fleet.authority.require()
         failures = []
         for driver in self.drivers(host):
             try:
@@ -107,6 +108,10 @@ class PowerControl:
 
     async def send(self, host: Host, driver: PowerDriver, action: PowerAction) -> None:
         """Raises `PowerFailed`, also if there is no answer."""
+        try:
+            await self.fleet.authority.require()
+        except Superseded as exc:
+            raise PowerFailed(str(exc)) from exc
         with deadline(driver, steps=3 if action is PowerAction.RESET else 1):  # It may be off, wait and on.
             await PERFORM[action](self._open(host, driver))
 

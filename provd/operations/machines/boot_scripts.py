@@ -75,6 +75,7 @@ class BootScripts:
         version = IpxeVersion.of_user_agent(user_agent)
         client = f"iPXE {version}" if version else "an unknown client"
         self._report(known, Hop.SCRIPT, f"fetched its boot script with {client}", address)
+        await self._confirm_offer(known)
         if (tool := await self._tool_starter.script(known, address)) is not None:
             return tool
         local_boot = known.options.local_boot or LocalBoot.EXIT
@@ -104,6 +105,7 @@ class BootScripts:
         if known is None:
             raise MachineRefused(f"{mac} is not registered")
         self._report(known, Hop.SCRIPT, "fetched its boot script with GRUB: Secure Boot is on", address)
+        await self._confirm_offer(known)
         offer = await self._offer(known, address)
         if offer is None:
             return grub.local_disk_script(known.hostname)
@@ -116,6 +118,15 @@ class BootScripts:
             live=self._starts_live(offer.operation),
             arguments=arguments,
         )
+
+    async def _confirm_offer(self, host: Host) -> None:
+        """provd may have just started. A machine that boots its disk anyway does not wait for the cluster."""
+        if (
+            self._fleet.offers_installer(host)
+            or self._installer_access.live_task_of(host) is not None
+            or self._tool_starter.find(host.id) is not None
+        ):
+            await self._fleet.authority.look()
 
     async def _offer(self, host: Host, address: str) -> _Offer | None:
         """What the machine may start now. None: it boots from its disk. Records the request."""

@@ -1,8 +1,11 @@
-"""Keeps the answer file from a member that has got a guest since it passed the gate."""
+"""Keeps the answer file from a member that has got a guest, or has joined again, since it passed the gate."""
 
+from contextlib import suppress
+
+import trio
 from attrs import frozen
 
-from provd.absence.arrivals import require_no_arrivals
+from provd.absence.arrivals import ASK_SECONDS, require_no_arrivals
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.cluster.operation_context import OperationContext
@@ -23,6 +26,10 @@ class GuestCheck:
         """Empty: there is none. A new guest also fails the operation."""
         password = self.passwords.of(operation.id)
         context = OperationContext(fleet=self.fleet, operation=operation, password=password)
+        if await self._is_listed_again(context):
+            reason = f"the cluster lists {context.node} again, although provd has removed it"
+            await self.runner.pause(reason)
+            return reason
         try:
             await require_no_arrivals(self.admin, context)
         except CannotInstall as exc:
@@ -33,3 +40,12 @@ class GuestCheck:
             return ""
         await self.runner.fail(operation.id, error)
         return str(error)
+
+    async def _is_listed_again(self, context: OperationContext) -> bool:
+        """Then a copy of this provd has finished the operation, and nothing has told this one."""
+        departure = context.departure
+        if departure is not None and context.has_left and not departure.keep_entry:
+            with trio.move_on_after(ASK_SECONDS), suppress(ClusterFailed):
+                cluster = await self.admin.cluster(context.password, avoid=context.node)
+                return cluster.quorate and cluster.node(context.node) is not None
+        return False

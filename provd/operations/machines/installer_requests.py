@@ -136,7 +136,7 @@ class InstallerRequests:
         if self._may_be_answered(host, State.INSTALLING):
             return await self._answer_again(active, served, address)
         if self._may_be_answered(host, State.PXE_BOOTED):
-            await self.check_clock()
+            await self.check_state()
             await self.identity.check_known(host, machine.identity, address)
             if reason := await self._guests.objection(active.operation):
                 self._refused(host, f"{address} requested an answer file", reason)
@@ -145,18 +145,20 @@ class InstallerRequests:
         self._refused(host, f"{address} requested an answer file")
         raise MachineRefused(f"{host.hostname} is {host.state}")
 
-    async def check_clock(self) -> None:
-        """A VM that was rolled back while it ran has an old clock, and does not know what happened since.
+    async def check_state(self) -> None:
+        """Before an erasure. Pauses all operations and raises `MachineRefused` if provd may be outdated."""
+        await self._fleet.authority.look()
+        if reason := self._fleet.authority.refusal or await self._clock_problem():
+            await self._runner.pause(reason)
+            raise MachineRefused(reason)
 
-        Raises `MachineRefused`.
-        """
+    async def _clock_problem(self) -> str:
+        """A VM that was rolled back while it ran has an old clock, and does not know what happened since."""
         difference = await self._clock_difference()
         if difference is None or abs(difference) <= CLOCK_TOLERANCE:
-            return
+            return ""
         apart = wording.duration(abs(difference).total_seconds())
-        reason = f"the clock of provd's machine differs from the cluster's by {apart}"
-        await self._runner.pause(reason)
-        raise MachineRefused(reason)
+        return f"the clock of provd's machine differs from the cluster's by {apart}"
 
     async def _answer_once(self, active: ActiveHost, machine: SystemInfo, address: str) -> bytes:
         host, operation = active.host, active.operation
@@ -286,7 +288,7 @@ class InstallerRequests:
         """Whether the host is in `state` and its operation has not ended."""
         if state is State.PXE_BOOTED and self._fleet.boots(host) is not Boots.INSTALLER:
             return False
-        return host.state is state and host.id not in self._fleet.disarmed
+        return host.state is state and not self._fleet.withholds(host.id)
 
     def _refused(self, host: Host, what: str, reason: str = "") -> None:
         if not self._refusals.allows(host.id):

@@ -44,7 +44,7 @@ REPORTED = {
 class WipeReports:
     fleet: Fleet
     identity: MachineIdentity
-    check_clock: Callable[[], Awaitable[None]]
+    check_state: Callable[[], Awaitable[None]]
     """Raises `MachineRefused` if provd may have an old database."""
     _refusals: RateLimit = Factory(lambda: RateLimit(burst=5, seconds=60))
 
@@ -62,7 +62,7 @@ class WipeReports:
 
     async def _order(self, active: ActiveHost, info: LiveInfo, address: str) -> str:
         host, operation = active.host, active.operation
-        if operation.paused:
+        if operation.paused or self.fleet.authority.refusal:
             return WAIT
         self.check_machine(host, info, address)
         wipe = self.fleet.store.read(lambda db: wipes.get(db, operation.id))
@@ -74,7 +74,7 @@ class WipeReports:
             return order(wipe)
         await self.identity.check_no_member(host, info.identity, address)
         try:
-            await self.check_clock()
+            await self.check_state()
         except MachineRefused:  # all operations are paused now
             return WAIT
 

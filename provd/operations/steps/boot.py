@@ -54,7 +54,7 @@ def _remember_disks(context: Context, change: Change) -> None:
         change.note(context.activity(Event.HOST_CONFIGURED, message))
 
 
-BOOT = Step(name="boot", title=MILESTONES[State.PXE_READY].title, do=_boot)
+BOOT = Step(name="boot", title=MILESTONES[State.PXE_READY].title, do=_boot, is_irreversible=True)
 START_INSTALLER = evolve(_wait_while("start_installer", State.PXE_BOOTED), erases=True)
 INSTALL = Step(name="install", title=MILESTONES[State.INSTALLING].title, do=_install)
 START_SYSTEM = _wait_while("start_system", State.INSTALLED)

@@ -125,6 +125,7 @@ STOP_CEPH = Step(
     name="stop_ceph",
     title="Stop its Ceph services",
     do=_stop,
+    is_irreversible=True,
     when=lambda it: it.options.safeguards.ceph,
     undo=Undo(_undo_stop, 30),
     on_cancel=_on_cancel,

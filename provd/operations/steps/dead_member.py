@@ -316,6 +316,7 @@ CONFIRM_DEAD = Step(
     name="confirm_dead",
     title="Make sure that the old system is off",
     do=_confirm_dead,
+    is_irreversible=True,
     undo=Undo(_undo_take_over, 30),
     on_cancel=_on_early_cancel,
 )

@@ -20,6 +20,7 @@ BOOT_LIVE = Step(
     name="boot_live",
     title="Boot the live system",
     do=lambda context: context.services.disk_wipe.boot(context),
+    is_irreversible=True,
     when=lambda it: it.options.disks is not None,
     on_cancel=_on_cancel,
 )

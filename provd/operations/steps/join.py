@@ -180,6 +180,7 @@ JOIN = Step(
     name="join",
     title="Join the cluster",
     do=_join,
+    is_irreversible=True,
     when=CONFIRM.when,
     undo=Undo(_undo, HOST_SECONDS + REMOVAL_SECONDS + 2),
     on_cancel=_on_cancel,

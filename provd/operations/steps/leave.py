@@ -118,6 +118,7 @@ RELEASE = Step(
     name="release",
     title="Wait until the cluster can do without it",
     do=_release,
+    is_irreversible=True,
     when=lambda it: it.is_member,
     undo=Undo(lambda context: context.services.leave.undo(context), 30),
     on_cancel=_on_cancel,

@@ -56,6 +56,8 @@ class Step:
     or changes its network or its SSH server: only a new login proves that those work."""
     erases: bool = False
     """Until it has ended, the operation can still erase disks."""
+    is_irreversible: bool = False
+    """It begins, or lets a machine begin, what cannot be undone. A recovery copy precedes it."""
     restores: bool = False
     """While it is a leftover, the host is only half restored, and its snapshot stays pinned."""
     commits: Reason | None = None

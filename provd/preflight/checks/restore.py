@@ -54,6 +54,15 @@ def settings(facts: Facts) -> Check | None:
     if restoration.unread and restoration.restore is not Restore.CLEAN:
         message = f"provd could not read the settings of {facts.name}, so they would be lost."
         return unknown("settings", message, restoration.unread, "Check again, or choose a clean system.")
+    if (unused := restoration.unused) is not None:
+        message = (
+            f"{facts.name} is no longer in the cluster. A rebuild does not restore the settings that provd "
+            f"saved on {unused.taken_at:%Y-%m-%d}."
+        )
+        if had := ", ".join(map(str, unused.facts.guests)):
+            message += f" It does not bring back the guests that it had then: {had}."
+        advice = f"To get the settings back, run `provd host replace {facts.host.hostname}` instead."
+        return warning("settings", message, advice=advice)
     if found is None:
         return None
     advice = "Copy what you need to another disk."

@@ -12,7 +12,7 @@ from provd.domain.hosts import HostId, OperationId
 from provd.domain.installation.restore import Restore
 from provd.domain.operations import Kind
 from provd.store import hosts, leftovers, operations, steps
-from provd.store.cluster import safeguards, updates
+from provd.store.cluster import baselines, safeguards, updates
 from provd.store.database import Db, moment, optional_moment, timestamp
 
 
@@ -61,6 +61,8 @@ def start(
             for position, host_id in enumerate(host_ids)
         ],
     )
+    for host_id in host_ids:
+        baselines.put_turn(db, hosts.get(db, host_id))
 
 
 def require_none(db: Db) -> None:

@@ -3,9 +3,10 @@
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from provd.domain.health import Reading
 from provd.domain.operations import Operation
 from provd.store import auth, operations
-from provd.store.cluster import renewals
+from provd.store.cluster import node_readings, renewals
 from provd.store.database import Db
 
 Kept = Mapping[str, Sequence[dict[str, Any]]]
@@ -42,6 +43,8 @@ def stand_still(db: Db, reason: str) -> list[Operation]:
     """Nothing that was under way goes on, and no machine boots from the network. Returns the operations."""
     renewals.pause(db, reason)
     db.execute("DELETE FROM boot_once")
+    # The copy has a dead node as online. The names stay, so that provd misses a node that has left since.
+    node_readings.replace_all(db, dict.fromkeys(node_readings.everyone(db), Reading(expected=True)))
     operations.pause_active(db, reason)
     return list(operations.active(db))
 

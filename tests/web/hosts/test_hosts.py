@@ -3,12 +3,15 @@
 import re
 from collections.abc import Mapping
 from pathlib import Path
+from unittest.mock import AsyncMock
 
 import pytest
 import trio.testing
 from werkzeug.datastructures import MultiDict
 
+from provd.cluster.changes import ClusterAdmin
 from provd.domain.activity import Level
+from provd.domain.cluster.cluster import Cluster
 from provd.domain.hosts import Mac
 from provd.domain.lifecycle import Fact, State
 from provd.domain.machines.identity import HostIdentity, Identity, parse_label
@@ -331,13 +334,17 @@ async def test_asks_about_new_machines(parts: Parts) -> None:
     assert Page(await html(parts, "/")).all("data-question") == []
 
 
-async def test_resume_by_api(parts: Parts) -> None:
-    """A conflict if the operation is not paused."""
+async def test_resume_by_api(parts: Parts, monkeypatch) -> None:
+    """A conflict if the operation is not paused, or if provd cannot compare it with the cluster."""
     await host_in(parts, State.PXE_READY)
     client = create_app(parts).test_client()
     assert (await client.post("/api/operations/1/resume")).status_code == 409
     await parts.operations.pause("the database is old")
     assert (await (await get(parts, "/api/operations/1")).get_json())["paused"] == "the database is old"
+    refused = await client.post("/api/operations/1/resume")
+    assert (refused.status_code, "provd operation password 1" in await refused.get_data(True)) == (409, True)
+    cluster = Cluster(name="lab", version=1, quorate=True, nodes=())
+    monkeypatch.setattr(ClusterAdmin, "cluster", AsyncMock(return_value=cluster))
     answer = await client.post("/api/operations/1/resume")
     assert (answer.status_code, (await answer.get_json())["paused"]) == (200, None)
     assert (await (await get(parts, "/api/hosts/1")).get_json())["armed_until"] is not None

@@ -219,6 +219,7 @@ INSTALL_UPDATES = Step(
     name="install_updates",
     title="Install the updates",
     do=_install,
+    is_irreversible=True,
     keeps_login=True,
     undo=Undo(_undo_install, 15),
     on_cancel=_on_cancel,

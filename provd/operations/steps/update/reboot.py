@@ -220,6 +220,7 @@ RESTART_MEMBER = Step(
     name="restart_member",
     title="Restart it when the cluster can do without it",
     do=_restart,
+    is_irreversible=True,
     undo=Undo(_undo_restart, OFFLINE_SECONDS + 5),
     on_cancel=_restart_on_cancel,
 )

@@ -1,0 +1,46 @@
+"""Compares the record of an operation, which may be old, with the cluster of today."""
+
+from collections.abc import Sequence
+from enum import Enum, auto
+
+from attrs import frozen
+
+from provd.domain.cluster.cluster import Node
+from provd.domain.operations import Departure, Stage
+
+
+@frozen(kw_only=True)
+class Baseline:
+    """A node when the work on it began. It is stored as JSON, so each field needs a default."""
+
+    certificate: str = ""
+    """The fingerprint. Empty: provd knew no such node."""
+    host_keys: Sequence[str] = ()
+    guests: Sequence[int] = ()
+
+    def is_reinstalled(self, certificate: str, host_key: str) -> bool:
+        """The SSH host key decides if it can: certificates are renewed, and restored. Empty means unknown."""
+        shown = host_key.split()[:2]
+        if alike := [known for one in self.host_keys if (known := one.split()[:2])[:1] == shown[:1]]:
+            return shown not in alike
+        return bool(self.certificate and certificate) and certificate != self.certificate
+
+
+class Drift(Enum):
+    """What a node has done that the record lacks."""
+
+    JOINED = auto()
+    LEFT = auto()
+
+
+def drift(
+    baseline: Baseline, departure: Departure | None, entry: Node | None, *, is_reinstalled: bool
+) -> Drift | None:
+    """For an operation that has not erased its host yet. `entry` is what the cluster lists now."""
+    if entry is None:
+        return Drift.LEFT if departure is not None and departure.stage is Stage.ASKED else None
+    if departure is None:
+        is_unexpected = not baseline.certificate
+    else:
+        is_unexpected = departure.stage is Stage.LEFT and (entry.online or not departure.keep_entry)
+    return Drift.JOINED if is_unexpected or is_reinstalled else None
