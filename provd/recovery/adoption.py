@@ -22,9 +22,10 @@ from provd.recovery import swap
 from provd.recovery.contents import DATABASE, FILES, MANIFEST, Contents
 from provd.recovery.copy_file import Summary
 from provd.recovery.handover import Former
+from provd.recovery.history import remember
 from provd.settings import keys, sealing
 from provd.store import activity, hosts, images, settings
-from provd.store.cluster import accounts, created_cluster, members, node_readings, own_access, schedule
+from provd.store.cluster import accounts, created_cluster, members, node_readings, own_access
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, open_store
 from provd.store.recovery import recovery, takeover
@@ -41,8 +42,9 @@ class Adoption:
     unpacked: Path
     summary: Summary
     source: str
-    is_from_file: bool
     skipped: list[str]
+    passed: list[tuple[str, str]]
+    """The name and place of later copies that this state may replace."""
     contact: RememberedMember | None
     """A member that the operator has just verified, if provd is not connected."""
     at: datetime
@@ -147,16 +149,6 @@ class Adoption:
         kept, files = swap.kept_dir(config.paths.state_dir, self.at), ImageFiles(config.paths.images_dir)
         if missing := [one.name for one in images.everything(db) if files.problem(one)]:
             yield f"Images are not in a copy. Download or import these again: {', '.join(missing)}"
-        if self.is_from_file:
-            yield (
-                "Copies on the nodes can be newer than this file. They stay until you run "
-                "`provd recovery others --remove --with-copies`"
-            )
-        if (scheduled := schedule.get(db)) is not None and scheduled.timezone is None:
-            yield (
-                "The schedule of updates has no time zone in this copy, and gets that of this machine. "
-                "Check it with `provd cluster schedule show`"
-            )
         if not config.network_confirmed:
             yield "Network boot is off until you confirm this machine's network on the page Settings"
         if manifest["address"] and not has_cluster and created_cluster.get(db) is None:
@@ -177,8 +169,7 @@ class Adoption:
 
     def _record(self, db: Db, sealed_former: bytes | None, notes: list[str]) -> None:
         recovery.forget_places(db)
-        if self.is_from_file:  # New copies would replace the existing ones, which can be newer than the file.
-            recovery.update(db, lineage=secrets.token_hex(8))
+        remember(db, self.passed)
         recovery.update(
             db,
             sealed_former=sealed_former,

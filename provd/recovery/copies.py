@@ -1,42 +1,49 @@
 """Writes copies to the nodes and the directory: daily, and after important changes."""
 
-from collections.abc import Collection, Iterator, Mapping
-from contextlib import contextmanager, suppress
+import os
+from collections.abc import Collection, Iterable, Mapping, Sequence
+from contextlib import suppress
 from datetime import datetime, timedelta
 from functools import partial
 from pathlib import Path
+from shutil import rmtree
 from tempfile import TemporaryDirectory
 
 import trio
-from attrs import evolve, field, frozen
+from attrs import define, evolve, field, frozen
 
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.status.survey import read_guests
 from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.duties import Record
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, StoreError
 from provd.domain.health import Contact
 from provd.domain.text.wording import listed
 from provd.recovery import directory, nodes, swap
 from provd.recovery.contents import Contents
-from provd.recovery.copy_file import file_name, owner_of
+from provd.recovery.copy_file import file_name
+from provd.recovery.duties import COPIES, COPY_DIRECTORY
+from provd.recovery.history import ANYWHERE, History, give_up_newer, holds_back, remember
+from provd.recovery.holders import HOLDERS, Survey, spread
 from provd.recovery.key import CopyKey
 from provd.recovery.lockout import MESSAGE, Lockout
-from provd.recovery.survival import overdue
+from provd.recovery.survival import OUTDATED_ADVICE, outdated_message
 from provd.store.cluster import node_readings
 from provd.store.database import now
+from provd.store.duties.roster import Assignment
 from provd.store.host_changes import Change, Fleet
 from provd.store.recovery import recovery
 from provd.store.recovery.recovery import Kind, Place, State
 from provd.system.own_machine import is_own
 from provd.system.ssh import Session
 
-DAILY = timedelta(days=1)
-AGAIN = timedelta(minutes=15)
-"""For places that have missed the last copy."""
+NEARLY_DAILY = COPIES.every - timedelta(hours=1)
+"""An attempt makes a new copy if the last one is this old. Before, it only serves places that missed it."""
 QUIET_SECONDS, LONGEST_WAIT_SECONDS = 10.0, 300.0
 """A copy follows a change when no other one comes for so long, and at the latest after that."""
-LOOK_SECONDS = 60.0
+PAUSE_SECONDS = 2.0
+FIRST_LOOK_SECONDS = 300.0
 SURVEY_SECONDS = 120.0
 
 IMPORTANT = (
@@ -51,7 +58,14 @@ IMPORTANT = (
 _CONTEXT = "recovery/key"
 
 
-@frozen(kw_only=True, eq=False)
+@frozen
+class _Copy:
+    file: Path
+    taken_at: datetime
+    mark: str
+
+
+@define(kw_only=True, eq=False)
 class Copies:
     contents: Contents
     connection: ClusterConnection
@@ -59,6 +73,34 @@ class Copies:
     lockout: Lockout
     fleet: Fleet
     lock: trio.Lock = field(init=False, factory=trio.Lock)
+    """Nothing that holds it waits long for the directory, except for a recovery."""
+    _latest: _Copy | None = field(init=False, default=None)
+    """All places get the same file, so a recovery from one of them finds nothing newer in another."""
+    _offered: _Copy | None = field(init=False, default=None)
+    """To the directory."""
+    _tried: tuple[str, frozenset[str]] | None = field(init=False, default=None)
+    """The mark, and the nodes that were online, at the last attempt."""
+
+    def __attrs_post_init__(self) -> None:
+        assign = partial(Assignment, pause=PAUSE_SECONDS, at_start=True)
+        self.fleet.duties.add(
+            assign(
+                COPIES,
+                self._serve_nodes,
+                subjects=lambda: [""] if self.key and (self.members or self.state.directory) else [],
+                excuse=self._excuse,
+                is_wanted=self._is_wanted,
+            )
+        )
+        self.fleet.duties.add(
+            assign(
+                COPY_DIRECTORY,
+                partial(self._serve_directory, seconds=directory.SECONDS),
+                subjects=lambda: [self.state.directory] if self.key and self.state.directory else [],
+                excuse=self._excuse,
+                is_wanted=lambda _path, _record: self._latest not in (None, self._offered),
+            )
+        )
 
     @property
     def state(self) -> State:
@@ -76,6 +118,17 @@ class Copies:
     def owner(self) -> str:
         """The ID in the names of provd's copies. It stays after a recovery from the nodes."""
         return self.contents.seal.token(f"recovery/copies/{self.state.lineage}").reveal()[:8]
+
+    @property
+    def history(self) -> History:
+        return self.fleet.store.read_cached(History.read, self.owner)
+
+    @property
+    def _online(self) -> frozenset[str]:
+        """The members of which provd has heard nothing else."""
+        readings = self.fleet.store.read_cached(node_readings.everyone)
+        away = {name for name, one in readings.items() if one.contact is not Contact.ONLINE}
+        return frozenset(name for name in self.members if name.lower() not in away)
 
     @property
     def members(self) -> list[str]:
@@ -119,7 +172,23 @@ class Copies:
         async with self.lock:
             if key != self.key:
                 await self.fleet.change(write, deletes_secrets=True)
-        await self.make()
+                self._drop_latest()
+        await self._make_everywhere()
+        if self.lockout.is_locked_out:
+            raise Conflict(MESSAGE)
+
+    async def keep_state(self, by: str) -> None:
+        """Go on with an outdated state, whose copies then replace the newer ones. Raises `Conflict`."""
+
+        def write(change: Change) -> None:
+            if not recovery.state(change.db).is_outdated:
+                raise Conflict("provd has found no copy that is newer than its state")
+            give_up_newer(change.db)
+            _note(change, f"{by} kept this state of provd, and gave up the newer copies", Level.WARNING)
+
+        async with self.lock:
+            await self.fleet.change(write)
+        await self._make_everywhere()
 
     async def decline(self, by: str) -> Mapping[str, str]:
         """Turn copies off, and remove them from the nodes. Returns the nodes on which some may remain."""
@@ -129,14 +198,15 @@ class Copies:
             recovery.forget_places(change.db)
             _note(change, f"{by} declined copies: provd will not survive its machine", Level.WARNING)
 
-        async def remove(session: Session) -> None:
-            names = await nodes.list_copies(session)
-            await nodes.remove_copies(session, [one for one in names if owner_of(one) == self.owner])
+        async def remove(node: str, session: Session) -> None:
+            await nodes.remove_copies(session, self.history.own(await nodes.list_copies(session), node))
 
         async with self.lock:
             holders = self.members if self.state.named_at is not None else []  # Also with a former key.
             await self.fleet.change(write, deletes_secrets=True)
-            return (await nodes.on_each(self.admin.open_node, holders, remove))[1]
+            self._drop_latest()
+            work = {node: partial(remove, node) for node in holders}
+            return (await nodes.on_named(self.admin.open_node, work, nodes.BRIEF_SECONDS))[1]
 
     async def set_directory(self, path: str, by: str) -> None:
         """Empty: none. Its copies stay. Raises `Invalid`."""
@@ -153,31 +223,115 @@ class Copies:
             recovery.forget_places(change.db, Kind.DIRECTORY)
             _note(change, f"{by} set the directory for copies of provd to {path or 'none'}")
 
-        async with self.lock:
+        await self.fleet.change(write)
+        if path:
+            await self._make_everywhere()
+
+    # --- noticing an outdated state ---
+
+    async def look(self) -> Survey:
+        """List the places that answer. Afterwards `state.is_outdated` says whether one has newer copies."""
+
+        async def in_directory(path: str) -> None:
+            with suppress(StoreError):  # Its duty reports that, and looks again.
+                await self._notice(path, await directory.list_copies(Path(path), directory.FIRST_SECONDS))
+
+        async def on_node(node: str, session: Session) -> dict[str, int]:
+            found = await nodes.list_copies(session)
+            with suppress(StoreError):  # At once, because the caller may not wait for the slowest place.
+                await self._notice(node, found)
+            return found
+
+        online, elsewhere = await self._survey()
+        names = [] if self.lockout.is_locked_out else [one for one in self.members if one in online]
+        async with trio.open_nursery() as nursery:
+            if self.state.directory:
+                nursery.start_soon(in_directory, self.state.directory)
+            work = {node: partial(on_node, node) for node in names}
+            files, problems = await nodes.on_named(self.admin.open_node, work, nodes.BRIEF_SECONDS)
+        for node, found in files.items():  # Here an error of the database reaches the caller.
+            await self._notice(node, found)
+        return Survey(files=files, problems=problems, elsewhere=elsewhere)
+
+    async def serve(self) -> None:
+        """Once after the start, because the state may be from before copies were turned on."""
+        await trio.sleep(FIRST_LOOK_SECONDS)
+        if self.key is None and self.admin.key is not None:
+            await self.look()
+
+    async def _notice(self, place: str, names: Collection[str]) -> None:
+        def write(change: Change) -> None:
+            history = History.read(change.db, owner)
+            recovery.update(change.db, newer={**history.state.newer, **history.newer(files)})
+            if (state := recovery.state(change.db)).is_outdated and not history.state.is_outdated:
+                message = outdated_message(state)
+                change.note(NewActivity(event=Event.RECOVERY_FOUND, message=message, level=Level.WARNING))
+
+        owner, files = self.owner, {place: names}
+        if self.history.newer(files).get(place) not in (None, self.state.newer.get(place)):
             await self.fleet.change(write)
-        if path and self.key is not None:
-            await self.make()
 
     # --- making copies ---
 
-    async def serve(self) -> None:
-        retried = now()
-        while True:
-            changed, state = self.fleet.change_signal.next(), self.state
-            if self.key is not None and not self.lockout.is_locked_out:
-                with suppress(Conflict):
-                    if state.tried_at is None or abs(now() - state.tried_at) >= DAILY:
-                        await self.make()
-                    elif self._mark() != state.mark:
-                        await self._settle()
-                        if self._mark() != self.state.mark:
-                            await self.make()
-                    elif abs(now() - retried) >= AGAIN:
-                        retried = now()
-                        await self.make(only_missed=True)
-                await self._notify_if_overdue()
-            with trio.move_on_after(LOOK_SECONDS):
-                await changed.wait()
+    async def make(self) -> None:
+        """`places` has the results. Raises `Conflict`."""
+        self._require_key()
+        await self._make_everywhere()
+        if refusal := self._refusal():
+            raise Conflict(refusal)
+
+    async def secure(self) -> str:
+        """Make a copy before a step that cannot be undone. Returns why no place has it, if copies are on."""
+        if self.key is None:
+            return ""
+        before = self._latest
+        await self._make_everywhere(directory.FIRST_SECONDS)
+        if self._latest is not before and any(one.taken_at == self.state.tried_at for one in self.places):
+            return ""
+        problems = {one.name: one.problem for one in self.places if one.problem}
+        return self._refusal() or _in_words(problems) or "no place has taken it in time"
+
+    async def _make_everywhere(self, directory_seconds: float = directory.SECONDS) -> None:
+        with trio.CancelScope() as waiting:
+            try:
+                error = await self._make(is_forced=True)
+                if self._refusal():
+                    return
+                self._offered = self._latest
+                await self.fleet.duties.report(COPIES, error=error)
+                if path := self.state.directory:
+                    waiting.relative_deadline = directory_seconds
+                    error = await self._serve_directory(path, seconds=directory.FIRST_SECONDS)
+                    await self.fleet.duties.report(COPY_DIRECTORY, path, error=error)
+            except trio.Cancelled:
+                self._tried = self._offered = None  # The duties finish it.
+                self.fleet.change_signal.notify()
+                raise
+
+    def _refusal(self) -> str:
+        if self.lockout.is_locked_out:
+            return MESSAGE
+        if holds_back(self.state):
+            return f"{outdated_message(self.state)}. {OUTDATED_ADVICE}"
+        return "copies are off" if self.key is None else ""
+
+    def _excuse(self, _subject: str) -> str:
+        return self._refusal() or ("" if self._online or self.state.directory else "no node is online")
+
+    def _is_wanted(self, _subject: str, record: Record) -> bool:
+        if self._tried is None:  # provd has just started, or an attempt was cancelled.
+            return not record.failures
+        has_changed = self._tried != (self._mark(), self._online)
+        return has_changed or (not record.failures and self._is_older_than(COPIES.every))
+
+    def _is_older_than(self, age: timedelta) -> bool:
+        at = self.state.tried_at
+        return at is None or not timedelta() <= now() - at < age
+
+    async def _serve_nodes(self, _subject: str) -> str:
+        if self._tried is not None and self._mark() != self.state.mark:
+            await self._settle()
+        return await self._make(is_forced=False)
 
     async def _settle(self) -> None:
         with trio.move_on_after(LONGEST_WAIT_SECONDS):
@@ -189,77 +343,142 @@ class Copies:
 
     def _mark(self) -> str:
         """It changes with everything that deserves a copy."""
-        return f"{self.fleet.store.read_cached(recovery.newest, IMPORTANT)} {self.contents.version}"
+        mark = f"{self.fleet.store.read_cached(recovery.newest, IMPORTANT)} {self.contents.version}"
+        return f"{mark} outdated" if self.state.is_outdated else mark
 
     def _next_time(self) -> datetime:
         """For a name. It always grows, because the name says which copy is the newest."""
         at, last = now().replace(microsecond=0), self.state.named_at
-        return at if last is None else max(at, last + timedelta(seconds=1))
+        return max(at, self.state.keyed_at or at, last + timedelta(seconds=1) if last else at)
 
-    @contextmanager
-    def _new_file(self, at: datetime) -> Iterator[Path]:
-        with TemporaryDirectory(dir=swap.work_dir(self.contents.config.paths.state_dir)) as work:
-            yield Path(work, file_name(at, self.owner))
+    @property
+    def _work(self) -> Path:
+        return swap.work_dir(self.contents.config.paths.state_dir)
+
+    async def _write(self, folder: Path) -> Path:
+        """The copy knows its own name. Raises `Conflict`, `StoreError` and `OSError`."""
+        key, name = self._require_key(), file_name(self._next_time(), self.owner)
+        await self.fleet.store.write(lambda db: remember(db, [(name, ANYWHERE)]))
+        with TemporaryDirectory(dir=self._work) as work:
+            await self.contents.write(Path(work, name), key, now())
+            await trio.Path(folder).mkdir(exist_ok=True)
+            return Path(await trio.Path(work, name).replace(folder / name))
+
+    def _drop_latest(self) -> None:
+        self._latest = None
+        rmtree(self._work / "latest", ignore_errors=True)
 
     def _require_key(self) -> CopyKey:
         if (key := self.key) is None:
             raise Conflict("copies are off. Turn them on first, to get a recovery key")
         return key
 
-    async def make(self, *, only_missed: bool = False) -> None:
-        """`places` has the results. Raises `Conflict`."""
+    async def _make(self, *, is_forced: bool) -> str:
+        """Bring the nodes up to date. Returns why that was no complete success."""
         async with self.lock:
-            key, mark, state = self._require_key(), self._mark(), self.state
-            online, elsewhere = await self._survey()
-            if self.lockout.is_locked_out:
-                raise Conflict(MESSAGE)
-            known = {one.name: one for one in self.places}
-            places = dict.fromkeys(self.members, Kind.NODE) | {state.directory: Kind.DIRECTORY}
-            wanted = {
-                name: known.get(name) or Place(name=name, kind=kind)
-                for name, kind in places.items()
-                if name and (not only_missed or name not in known or known[name].problem)
-            }
-            reachable = [one.name for one in wanted.values() if one.name in online or one.kind != Kind.NODE]
-            if only_missed and not reachable:
-                return
-            at, problems = self._next_time(), dict[str, str]()
-            await self.fleet.store.write(lambda db: recovery.update(db, named_at=at))
-            try:
-                problems |= await self._distribute(key, at, reachable, elsewhere) if reachable else {}
-            except (StoreError, OSError) as exc:
-                problems |= dict.fromkeys(reachable, str(exc))
+            if self.key is None:
+                return self._refusal()
+            online = self._online
+            self._tried = self._mark(), online
+            survey = await self.look()
+            if refusal := self._refusal():
+                return refusal
+            self._tried = (mark := self._mark()), online
+            if is_due := is_forced or mark != self.state.mark or self._is_older_than(NEARLY_DAILY):
+                self._drop_latest()
+            problems = survey.problems
+            has_missed = any(one.problem and one.name in survey.files for one in self._stored_places)
+            if is_due or has_missed or not survey.is_served(self.history):
+                problems = await self._distribute(survey, mark)
+            unseen = dict.fromkeys(sorted(self._online - survey.files.keys()), "it is offline")
+            return _in_words({**unseen, **problems})
 
-            def save(change: Change) -> None:
-                for name, one in wanted.items():
-                    one = evolve(one, problem=problems.get(name, ""), is_offline=False)
-                    if name not in reachable:
-                        one = one.offline()
-                    elif name not in problems:
-                        one = evolve(one, taken_at=change.at, is_elsewhere=name in elsewhere)
-                    recovery.put_place(change.db, one)
-                if not only_missed:
-                    recovery.update(change.db, tried_at=change.at, mark=mark)
-                _report(change, {name: wanted[name] for name in reachable}, problems)
+    @property
+    def _stored_places(self) -> list[Place]:
+        return self.fleet.store.read_cached(recovery.places)
 
-            await self.fleet.change(save)
+    async def _distribute(self, survey: Survey, mark: str) -> Mapping[str, str]:
+        """Returns the errors by place."""
+        copy, members = self._latest, self.members
+        try:
+            if copy is None:
+                self._drop_latest()
+                copy = _Copy(await self._write(self._work / "latest"), now(), mark)
+        except (StoreError, OSError) as exc:
+            holders, problems = list[str](), dict.fromkeys([*survey.files, *survey.problems], str(exc))
+            if not problems:
+                problems = {"this machine": str(exc)}
+        else:
+            present = [one.name for one in self._stored_places if not one.problem]
+            holders, problems = await spread(self.admin.open_node, copy.file, survey, self.history, present)
 
-    async def _distribute(
-        self, key: CopyKey, at: datetime, names: Collection[str], elsewhere: set[str]
-    ) -> dict[str, str]:
-        """The errors by place. It adds the directory to `elsewhere` if that is on another machine."""
-        path, keyed_at = self.state.directory, self.state.keyed_at or at
-        with self._new_file(at) as copy:
-            await self.contents.write(copy, key, now())
-            put = partial(nodes.put_copy, copy=copy, keyed_at=keyed_at)
-            members = [name for name in names if name != path]
-            _, problems = await nodes.on_each(self.admin.open_node, members, put, nodes.TRANSFER_SECONDS)
-            try:
-                if path in names and await directory.put_copy(Path(path), copy, keyed_at):
-                    elsewhere.add(path)
-            except StoreError as exc:
-                problems[path] = str(exc)
+        def save(change: Change) -> None:
+            known = {one.name: one for one in recovery.places(change.db)}
+            before = {name: known.get(name) or Place(name=name, kind=Kind.NODE) for name in members}
+            recovery.forget_places(change.db, Kind.NODE)
+            for name, one in before.items():
+                one = evolve(one, problem=problems.get(name, ""), is_offline=False)
+                if copy is not None and name in holders:
+                    one = evolve(one, taken_at=copy.taken_at, is_elsewhere=name in survey.elsewhere)
+                elif name not in problems:
+                    if len(holders) == HOLDERS:
+                        continue
+                    one = one.offline()
+                recovery.put_place(change.db, one)
+            if copy is not None:
+                recovery.update(change.db, tried_at=copy.taken_at, mark=copy.mark)
+            done = [name for name in holders if copy and copy.file.name not in survey.files[name]]
+            _report(change, sorted(done), before.values(), problems)
+
+        await self.fleet.change(save)
+        self._latest = copy
         return problems
+
+    async def _serve_directory(self, path: str, *, seconds: float) -> str:
+        """Returns why it lacks the last copy. `seconds` is the time for its first answer."""
+        self._offered, new = self._latest, None
+        try:
+            names = await directory.list_copies(Path(path), seconds)
+            await self._notice(path, names)
+            new, problem = await self._put_in_directory(path, names), ""
+        except Conflict as exc:
+            return str(exc)
+        except (StoreError, OSError) as exc:
+            problem = str(exc)
+
+        def save(change: Change) -> None:
+            state = recovery.state(change.db)
+            if state.directory == path and state.sealed_key is not None:
+                before = _in_directory(recovery.places(change.db), path)
+                recovery.put_place(change.db, new or evolve(before, problem=problem))
+                _report(change, [path] if new else [], [before], {} if new else {path: problem})
+
+        if new or problem:
+            await self.fleet.change(save)
+        return problem
+
+    async def _put_in_directory(self, path: str, names: Collection[str]) -> Place | None:
+        """None: it has the last copy already. Raises `Conflict`, `StoreError` and `OSError`."""
+        async with self.lock:  # A copy that is under way comes first.
+            place = _in_directory(self._stored_places, path)
+            is_current = place.taken_at == self.state.tried_at and not self._is_older_than(COPIES.every)
+        if is_current and not place.problem and self.history.own(names, path):
+            return None
+        if path != self.state.directory:
+            raise Conflict("it is no longer the directory for copies")
+        error = await self._make(is_forced=True) if self._latest is None else ""
+        if refusal := self._refusal():
+            raise Conflict(refusal)
+        if (copy := self._latest) is None:
+            raise StoreError(error or "a newer copy is under way")
+        self._offered = copy
+        with TemporaryDirectory(dir=self._work) as work:
+            file = Path(work, copy.file.name)
+            os.link(copy.file, file)  # The next copy deletes the other name.
+            is_remote = await directory.put_copy(
+                Path(path), file, self.history.replaced(file.name, path, names)
+            )
+        return evolve(place, taken_at=copy.taken_at, is_elsewhere=is_remote, problem="")
 
     async def _survey(self) -> tuple[set[str], set[str]]:
         """The nodes that may be online, and those on which provd is known not to run."""
@@ -277,26 +496,12 @@ class Copies:
         await self.lockout.look()
         return set(self.members), set()
 
-    async def _notify_if_overdue(self) -> None:
-        message = overdue(self.state, self.places, now())
-        if message and message != self.state.notified:
-
-            def write(change: Change) -> None:
-                recovery.update(change.db, notified=message)
-                change.note(NewActivity(event=Event.RECOVERY_OVERDUE, message=message, level=Level.WARNING))
-
-            await self.fleet.change(write)
-
     # --- a file for the owner ---
 
     async def export(self) -> Path:
         """A new copy, which the caller deletes. Raises `Conflict` and `StoreError`."""
-        key, at = self._require_key(), self._next_time()
         async with self.lock:
-            await self.fleet.store.write(lambda db: recovery.update(db, named_at=at))
-            with self._new_file(at) as copy:
-                await self.contents.write(copy, key, now())
-                return copy.replace(copy.parent.with_name(copy.name))
+            return await self._write(self._work)
 
     async def exported(self, by: str, *, is_elsewhere: bool) -> None:
         """The last byte was sent."""
@@ -314,12 +519,22 @@ def _note(change: Change, message: str, level: Level = Level.INFO) -> None:
     change.note(NewActivity(event=Event.RECOVERY_CHANGED, message=message, level=level))
 
 
-def _report(change: Change, before: Mapping[str, Place], problems: Mapping[str, str]) -> None:
+def _in_words(problems: Mapping[str, str]) -> str:
+    return "; ".join(f"{name}: {problem}" for name, problem in problems.items())
+
+
+def _in_directory(places: Iterable[Place], path: str) -> Place:
+    return next((one for one in places if one.name == path), Place(name=path, kind=Kind.DIRECTORY))
+
+
+def _report(
+    change: Change, done: Sequence[str], before: Iterable[Place], problems: Mapping[str, str]
+) -> None:
     """Each place is reported when it begins to fail."""
-    if done := [name for name in before if name not in problems]:
+    if done:
         message = f"saved and verified a copy of provd on {listed(done)}"
         change.note(NewActivity(event=Event.RECOVERY_COPIED, message=message))
-    for name, problem in problems.items():
-        if not before[name].has_failed:
-            message = f"no copy of provd was saved on {name}: {problem}"
+    for one in before:
+        if one.name in problems and not one.has_failed:
+            message = f"no copy of provd was saved on {one.name}: {problems[one.name]}"
             change.note(NewActivity(event=Event.RECOVERY_NOT_COPIED, message=message, level=Level.WARNING))

@@ -4,6 +4,7 @@ import gzip
 import io
 import json
 import re
+import secrets
 import tarfile
 from collections.abc import Iterable, Iterator, Mapping
 from datetime import UTC, datetime
@@ -25,8 +26,11 @@ HEAD_BYTES = 512
 KEEP = 3
 """Copies in each place."""
 
-NAME = re.compile(r"provd-([0-9]{8}T[0-9]{6}Z)-([0-9a-f]{8})\.copy")
-"""With the time, and the ID of the provd that it is from."""
+HEAD = ".head"
+"""Follows the name of a copy, for a file that has only its first `HEAD_BYTES`."""
+
+_NAME = re.compile(r"provd-[1-8][0-9]{7}T[0-9]{6}Z(-[0-9a-f]{8}){1,2}\.copy")
+"""With the time, a random part that release 0.6 lacks, and the ID of the provd that it is from."""
 _STAMP = "%Y%m%dT%H%M%SZ"
 _FINAL = sodium.crypto_secretstream_xchacha20poly1305_TAG_FINAL
 
@@ -53,19 +57,35 @@ def stamp(at: datetime) -> str:
 
 
 def file_name(at: datetime, owner: str) -> str:
-    return f"provd-{stamp(at)}-{owner}.copy"
+    return f"provd-{stamp(at)}-{secrets.token_hex(4)}-{owner}.copy"
+
+
+def is_copy(name: str) -> bool:
+    """Or the head of one."""
+    try:
+        return bool(_NAME.fullmatch(copy_of(name)) and time_of(name))
+    except ValueError:
+        return False
 
 
 def outdated(names: Iterable[str], newest: str, keyed_at: datetime) -> list[str]:
-    """The copies that `newest` replaces, with all that have a former key. Those of another provd stay."""
-    own = sorted(one for one in names if NAME.fullmatch(one) and owner_of(one) == owner_of(newest))
-    older = [one for one in own if one != newest]
-    first = file_name(keyed_at, owner_of(newest))
-    return [one for one in older if one < first or one not in older[1 - KEEP :]]
+    """The files that `newest` replaces, with all that have a former key. Those of another provd stay."""
+    own = sorted(one for one in names if is_copy(one) and owner_of(one) == owner_of(newest))
+    older = [one for one in own if one != newest and copy_of(one) <= copy_of(newest)]
+    usable = [one for one in older if not one.endswith(HEAD) and time_of(one) >= keyed_at]
+    return [one for one in older if newest.endswith(HEAD) or one not in usable[1 - KEEP :]]
+
+
+def copy_of(name: str) -> str:
+    return name.removesuffix(HEAD)
 
 
 def owner_of(name: str) -> str:
-    return name.removesuffix(".copy").rpartition("-")[2]
+    return copy_of(name).removesuffix(".copy").rpartition("-")[2]
+
+
+def time_of(name: str) -> datetime:
+    return datetime.fromisoformat(name.split("-")[1])
 
 
 def write_copy(target: IO[bytes], key: CopyKey, summary: Summary, files: Mapping[str, Path | bytes]) -> None:

@@ -3,18 +3,17 @@
 import errno
 import filecmp
 import os
-import re
 import shutil
-from collections.abc import Callable
-from datetime import datetime
+from collections.abc import Callable, Collection
 from pathlib import Path
 from typing import TypeVar
 
 import trio
 
+from provd.domain.disks.file_systems import is_on_network
 from provd.domain.errors import StoreError
 from provd.recovery.contents import require_room
-from provd.recovery.copy_file import outdated, owner_of
+from provd.recovery.copy_file import is_copy, owner_of
 from provd.system.files import sync_path
 from provd.system.threads import lane
 
@@ -23,9 +22,9 @@ T = TypeVar("T")
 MARKER = ".provd-copies"
 """Without it, the directory is only the empty mount point of a share."""
 MOUNTS = Path("/proc/self/mounts")
-REMOTE = re.compile(r"nfs4?|cifs|smb3|ceph|fuse\.(sshfs|rclone|glusterfs|ceph-fuse)")
 SECONDS = 900.0
 FIRST_SECONDS = 20.0
+SILENT = "it does not respond"
 
 
 async def prepare(directory: Path) -> None:
@@ -33,12 +32,28 @@ async def prepare(directory: Path) -> None:
     await _in_thread(directory, (directory / MARKER).touch, FIRST_SECONDS)
 
 
-async def put_copy(directory: Path, copy: Path, keyed_at: datetime) -> bool:
+async def list_copies(directory: Path, seconds: float) -> dict[str, int]:
+    """The size of each, by name. Raises `StoreError`."""
+
+    def read() -> dict[str, int]:
+        _require_mounted(directory)
+        return {one.name: one.stat().st_size for one in directory.iterdir() if is_copy(one.name)}
+
+    return await _in_thread(directory, read, seconds)
+
+
+async def fetch_copy(directory: Path, name: str, target: Path) -> None:
+    """Raises `StoreError`."""
+    draft = trio.Path(target.with_name(name))  # A thread that wakes up late must not write to `target`.
+    await _in_thread(directory, lambda: shutil.copyfile(directory / name, draft), SECONDS)
+    await draft.replace(target)
+
+
+async def put_copy(directory: Path, copy: Path, replaced: Collection[str]) -> bool:
     """Returns whether the directory is on another machine. Raises `StoreError`."""
 
     def put() -> bool:
-        if not (directory / MARKER).exists():
-            raise StoreError(f"it is not mounted, or its file {MARKER} is gone. Mount it, or name it again")
+        _require_mounted(directory)
         require_room(directory, copy.stat().st_size)
         draft = directory / f"provd-{owner_of(copy.name)}.partial"
         try:
@@ -52,8 +67,8 @@ async def put_copy(directory: Path, copy: Path, keyed_at: datetime) -> bool:
         finally:
             draft.unlink(missing_ok=True)
         sync_path(directory)
-        for name in outdated(os.listdir(directory), copy.name, keyed_at):
-            (directory / name).unlink()
+        for name in replaced:
+            (directory / name).unlink(missing_ok=True)
         return is_remote(directory.resolve(), MOUNTS.read_text(errors="replace"))
 
     return await _in_thread(directory, put, SECONDS)
@@ -64,16 +79,23 @@ def is_remote(directory: Path, mounts: str) -> bool:
     rows = [line.split(" ") for line in mounts.splitlines()]
     kinds = {Path(row[1].replace(r"\040", " ")): row[2] for row in rows}
     kind = next((kinds[one] for one in (directory, *directory.parents) if one in kinds), "")
-    return REMOTE.fullmatch(kind) is not None
+    return is_on_network(kind)
+
+
+def _require_mounted(directory: Path) -> None:
+    if not (directory / MARKER).exists():
+        raise StoreError(f"it is not mounted, or its file {MARKER} is gone. Mount it, or name it again")
 
 
 async def _in_thread(directory: Path, work: Callable[[], T], seconds: float) -> T:
-    """A share whose server is down can block a thread for ever."""
+    """A share whose server is down can block a thread for ever. A caller in a hurry does not wait for it."""
+    if seconds <= FIRST_SECONDS and lane(directory).is_stuck:
+        raise StoreError(SILENT)
     try:
         with trio.fail_after(seconds):
             return await lane(directory).run(work)
     except trio.TooSlowError as exc:
-        raise StoreError("it does not respond") from exc
+        raise StoreError(SILENT) from exc
     except OSError as exc:
         allow = f"Allow it with `systemctl edit provd`: ReadWritePaths=-{directory} under [Service]"
         raise StoreError(

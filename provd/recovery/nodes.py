@@ -2,9 +2,8 @@
 
 import re
 from base64 import b64decode
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping
 from contextlib import AbstractAsyncContextManager
-from datetime import datetime
 from hashlib import sha256
 from importlib.resources import files
 from pathlib import Path
@@ -18,7 +17,7 @@ from provd.cluster.ssh.shell import shell
 from provd.domain.errors import ClusterFailed, OutsideFailed, SshFailed
 from provd.domain.text.wording import size
 from provd.profile.restore.stock import COPIES
-from provd.recovery.copy_file import HEAD_BYTES, NAME, outdated
+from provd.recovery.copy_file import HEAD, HEAD_BYTES, is_copy
 from provd.system.ssh import Session
 from provd.system.ssh_stream import open_stream
 
@@ -30,6 +29,7 @@ SPARE = 512 << 20
 """Bytes that stay free. A node with a full system disk cannot write to /etc/pve."""
 PIECE = 4 << 20
 LOGIN_SECONDS = 20.0
+BRIEF_SECONDS = 60.0
 TRANSFER_SECONDS = 900.0
 AT_ONCE = 4
 
@@ -37,9 +37,19 @@ _SCRIPT = files(__package__).joinpath("nodes.sh").read_text()
 
 
 async def on_each(
-    open_node: OpenNode, names: Iterable[str], work: Callable[[Session], Awaitable[T]], seconds: float = 60.0
+    open_node: OpenNode,
+    names: Iterable[str],
+    work: Callable[[Session], Awaitable[T]],
+    seconds: float = BRIEF_SECONDS,
 ) -> tuple[dict[str, T], dict[str, str]]:
     """The results and the errors, by node. It has its own deadlines."""
+    return await on_named(open_node, dict.fromkeys(names, work), seconds)
+
+
+async def on_named(
+    open_node: OpenNode, work: Mapping[str, Callable[[Session], Awaitable[T]]], seconds: float
+) -> tuple[dict[str, T], dict[str, str]]:
+    """The same, with other work for each node."""
     results: dict[str, T] = {}
     problems: dict[str, str] = {}
     limit = trio.CapacityLimiter(AT_ONCE)
@@ -50,20 +60,20 @@ async def on_each(
                 with trio.fail_after(LOGIN_SECONDS) as scope:
                     async with open_node(name) as session:
                         scope.relative_deadline = seconds
-                        results[name] = await work(session)
+                        results[name] = await work[name](session)
         except (OutsideFailed, trio.TooSlowError) as exc:
             problems[name] = str(exc) or "it did not respond in time"
 
     async with trio.open_nursery() as nursery:
-        for name in names:
+        for name in work:
             nursery.start_soon(visit, name)
     return dict(sorted(results.items())), dict(sorted(problems.items()))
 
 
 async def list_copies(session: Session) -> dict[str, int]:
-    """The size of each, by name."""
+    """The size of each copy and head, by name."""
     rows = (line.partition(" ") for line in (await _run(session, "list")).splitlines())
-    return {name: int(count) for name, _, count in rows if NAME.fullmatch(name) and count.isdecimal()}
+    return {name: int(count) for name, _, count in rows if is_copy(name) and count.isdecimal()}
 
 
 async def read_heads(root: Member) -> list[bytes]:
@@ -74,8 +84,8 @@ async def read_heads(root: Member) -> list[bytes]:
     return [b64decode(f"{head}==") for head in re.findall(r"head:([A-Za-z0-9+/]*)", done.stdout)]
 
 
-async def put_copy(session: Session, copy: Path, keyed_at: datetime) -> None:
-    """Older copies go only after the new one is verified."""
+async def put_copy(session: Session, copy: Path) -> None:
+    """It gets its name only after it is verified."""
     blocks = re.fullmatch(r"([0-9]+) ([0-9]+)\n", await _run(session, "begin"))
     if blocks is None:
         raise SshFailed("it did not report its free space")
@@ -88,7 +98,11 @@ async def put_copy(session: Session, copy: Path, keyed_at: datetime) -> None:
             digest.update(piece)
             await _run(session, "append", copy.name, stdin=piece)
     await _run(session, "finish", copy.name, digest.hexdigest())
-    await remove_copies(session, outdated(await list_copies(session), copy.name, keyed_at))
+
+
+async def put_head(session: Session, copy: Path) -> None:
+    async with await trio.open_file(copy, "rb") as source:
+        await _run(session, "put", copy.name + HEAD, stdin=await source.read(HEAD_BYTES))
 
 
 async def fetch_copy(session: Session, name: str, length: int, target: Path) -> None:
@@ -105,8 +119,9 @@ async def fetch_copy(session: Session, name: str, length: int, target: Path) -> 
             raise SshFailed(done.last_lines or "it could not read the copy")
 
 
-async def remove_copies(session: Session, names: Iterable[str]) -> None:
-    await _run(session, "remove", *names)
+async def remove_copies(session: Session, names: Collection[str]) -> None:
+    if names:
+        await _run(session, "remove", *names)
 
 
 def _command(*arguments: str) -> str:

@@ -7,10 +7,10 @@ shift 2
 
 case "$action" in
     list) # The name and size of each.
-        [ ! -e "$directory" ] || find "$directory" -maxdepth 1 -type f -name 'provd-*.copy' -printf '%f %s\n'
+        [ ! -e "$directory" ] || find "$directory" -maxdepth 1 -type f -name 'provd-*.copy*' -printf '%f %s\n'
         ;;
     heads) # The first $1 bytes of the newest ones, in one line.
-        names="$([ ! -e "$directory" ] || find "$directory" -name 'provd-*.copy' -printf '%f\n')"
+        names="$([ ! -e "$directory" ] || find "$directory" -name 'provd-*.copy*' ! -name '*.partial' -printf '%f\n')"
         for file in $(echo "$names" | sort -r | head -n 12); do
             printf ' head:%s' "$(head -c "$1" "$directory/$file" | base64 -w 0)"
         done
@@ -32,6 +32,13 @@ case "$action" in
         fi
         mv "$directory/$1.partial" "$directory/$1"
         sync "$directory"
+        ;;
+    put) # A small file.
+        mkdir -p "$directory"
+        rm -f "$directory"/*.partial
+        cat >"$directory/$1.partial"
+        sync "$directory/$1.partial"
+        mv "$directory/$1.partial" "$directory/$1"
         ;;
     read) cat "$directory/$1" ;;
     remove)

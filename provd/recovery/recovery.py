@@ -13,7 +13,7 @@ from provd.recovery.handover import Handover
 from provd.recovery.lockout import Lockout
 from provd.recovery.restore import Restorer
 from provd.recovery.search import Search
-from provd.recovery.survival import NAME, WOULD_NOT, check_copies
+from provd.recovery.survival import NAME, OUTDATED_ADVICE, WOULD_NOT, check_copies, outdated_message
 from provd.store.database import now
 from provd.system.keys import RESTORE_KEY
 
@@ -69,6 +69,8 @@ class Recovery:
                 "provd cannot read its access to the cluster: it was encrypted with another database key.",
                 advice=f"{RESTORE_KEY}. Or recover provd from a copy, or connect the cluster again.",
             )
+        if state.is_outdated:
+            return warning(NAME, f"{outdated_message(state)}.", advice=OUTDATED_ADVICE)
         if self.handover.is_owed:
             return warning(
                 NAME,

@@ -1,6 +1,7 @@
 """Takes over from a copy, while the daemon runs. Nothing is replaced before the copy is verified."""
 
 from collections.abc import Callable, Sequence
+from contextlib import suppress
 from datetime import datetime
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -9,17 +10,19 @@ import trio
 from attrs import define, field, frozen
 
 from provd.cluster.credentials.files import credentials_dir
-from provd.domain.errors import Conflict, Invalid, StoreDamaged, StoreError
+from provd.domain.errors import ClusterFailed, Conflict, Invalid, Refused, StoreDamaged, StoreError
 from provd.operations.onboarding.connect_cluster import ClusterConnector, ConnectRequest
 from provd.recovery import swap
 from provd.recovery.adoption import Adoption
-from provd.recovery.contents import Contents, require_room
+from provd.recovery.contents import DATABASE, Contents, require_room
 from provd.recovery.copies import Copies
-from provd.recovery.copy_file import BadCopy, OtherKey, unpack
+from provd.recovery.copy_file import BadCopy, OtherKey, owner_of, unpack
+from provd.recovery.history import History
 from provd.recovery.key import FIELD, CopyKey, KeyText, parse_recovery_key
-from provd.recovery.search import borrow_access, fetch_newest
+from provd.recovery.search import borrow_access
+from provd.recovery.sources import Fetched, Sources
 from provd.store.cluster.members import RememberedMember
-from provd.store.database import now
+from provd.store.database import now, open_store
 from provd.system.keys import CREDENTIAL_NAME, STATE_FILE_NAME
 
 
@@ -45,17 +48,11 @@ class Restored:
 
 @frozen(kw_only=True)
 class _Found:
-    file: Path
-    node: str = ""
-    """Empty: the owner has uploaded it."""
-    skipped: list[str] = field(factory=list)
+    sources: Sources | None = None
+    """None: the owner has uploaded a file."""
     cluster: str = ""
     """The one that provd has reached."""
     contact: RememberedMember | None = None
-
-    @property
-    def source(self) -> str:
-        return self.node or "a file"
 
 
 @define(eq=False)
@@ -90,8 +87,7 @@ class Restorer:
             self._require_idle(busy)
             try:
                 with TemporaryDirectory(dir=self._work) as work:
-                    found = await self._find(request, key, Path(work, "copy"), by)
-                    adoption = await self._unpack(found, key, Path(work, "state"), by)
+                    adoption = await self._choose(await self._find(request, key, by), key, Path(work), by)
                     notes = await adoption.prepare(replace=request.replace)
                     self._place_sealing_key(adoption.unpacked / STATE_FILE_NAME)
                     # No other task runs from here on.
@@ -104,13 +100,13 @@ class Restorer:
             except OSError as exc:
                 raise StoreError(f"provd cannot prepare the copy, nothing has changed: {exc}") from exc
         taken_at = adoption.summary.taken_at
-        return Restored(at=adoption.at, taken_at=taken_at, source=found.source, notes=notes)
+        return Restored(at=adoption.at, taken_at=taken_at, source=adoption.source, notes=notes)
 
     def _require_idle(self, busy: Callable[[], str]) -> None:
         if what := "the end of another recovery" if self._is_decided else busy():
             raise Conflict(f"a recovery has to wait for {what}")
 
-    async def _find(self, request: RestoreRequest, key: CopyKey, target: Path, by: str) -> _Found:
+    async def _find(self, request: RestoreRequest, key: CopyKey, by: str) -> _Found:
         access, upload = self.contents.access, self._work / "upload"
         if request.uploaded and not upload.exists():
             raise Conflict("no file was uploaded")
@@ -121,22 +117,50 @@ class Restorer:
                 else:
                     name, contact = login.status.name or "", login.member(now())
                     if request.uploaded:
-                        return _Found(file=upload, cluster=name, contact=contact)
-                    open_node, names = await borrow_access(login, key, self.contents.config.ssh)
-                    node, skipped = await fetch_newest(open_node, names, key, target)
-                    return _Found(file=target, node=node, skipped=skipped, cluster=name, contact=contact)
+                        return _Found(cluster=name, contact=contact)
+                    sources = await borrow_access(login, key, self.contents.config.ssh)
+                    return _Found(sources=sources, cluster=name, contact=contact)
         if request.uploaded:
-            return _Found(file=upload, cluster=self.contents.cluster_name)
-        if not access.exists or access.credentials.key is None:
+            return _Found(cluster=self.contents.cluster_name)
+        state = self.copies.state
+        if not state.is_outdated and (not access.exists or access.credentials.key is None):
             raise Conflict("provd has no access to a cluster. Give the address of a node, or a file")
-        await self.copies.connection.member()  # It learns the other members.
-        node, skipped = await fetch_newest(self.copies.admin.open_node, self.copies.members, key, target)
-        return _Found(file=target, node=node, skipped=skipped, cluster=self.contents.cluster_name)
+        if access.exists:
+            try:
+                await self.copies.connection.member()  # It learns the other members.
+            except ClusterFailed:
+                if not state.is_outdated:  # Its API token may be outdated too, and SSH is enough.
+                    raise
+        sources = Sources(self.copies.admin.open_node, self.copies.members, state.directory)
+        return _Found(sources=sources, cluster=self.contents.cluster_name)
 
-    async def _unpack(self, found: _Found, key: CopyKey, directory: Path, by: str) -> Adoption:
+    async def _choose(self, found: _Found, key: CopyKey, work: Path, by: str) -> Adoption:
+        """An outdated state gives way to the copies that it has not written, whatever their names say."""
+        if (sources := found.sources) is None:
+            return await self._unpack(found, None, key, work / "state", by)
+
+        async def take(name: str, newer_than: History | None) -> tuple[Fetched, Adoption]:
+            fetched = await sources.fetch_newest(key, work / "copy", newer_than)
+            return fetched, await self._unpack(found, fetched, key, work / name, by)
+
+        fetched, adoption = await take(
+            "state", self.copies.history if self.copies.state.is_outdated else None
+        )
+        if not self.copies.state.is_outdated:
+            with open_store(adoption.unpacked / DATABASE) as store:
+                history = store.read(lambda db: History.read(db, owner_of(fetched.name)))
+            if history.state.is_outdated:
+                with suppress(Refused):  # The recovered provd goes on offering them.
+                    _, adoption = await take("newer", history)
+        return adoption
+
+    async def _unpack(
+        self, found: _Found, fetched: Fetched | None, key: CopyKey, directory: Path, by: str
+    ) -> Adoption:
         await trio.Path(directory).mkdir(mode=0o700)
+        file = fetched.file if fetched else self._work / "upload"
         try:
-            summary = await trio.to_thread.run_sync(unpack, found.file, key, directory)
+            summary = await trio.to_thread.run_sync(unpack, file, key, directory)
         except BadCopy as exc:
             field = FIELD if isinstance(exc, OtherKey) else "file"
             raise Invalid(f"provd cannot use this file: {exc}", field) from exc
@@ -148,9 +172,9 @@ class Restorer:
             present=self.contents,
             unpacked=directory,
             summary=summary,
-            source=found.source,
-            is_from_file=not found.node,
-            skipped=found.skipped,
+            source=fetched.place if fetched else "a file",
+            skipped=fetched.skipped if fetched else [],
+            passed=fetched.passed if fetched else [],
             contact=found.contact,
             at=now(),
             by=by,

@@ -1,9 +1,7 @@
-"""Looks for what another provd has left in the cluster, and finds the newest good copy."""
+"""Looks for what another provd has left in the cluster."""
 
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Mapping
 from contextlib import asynccontextmanager, suppress
-from functools import partial
-from pathlib import Path
 
 import trio
 from attrs import frozen
@@ -15,16 +13,14 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, NeedsAnswer
 from provd.operations.onboarding.connect_cluster import RootLogin
 from provd.recovery import nodes
-from provd.recovery.contents import require_room
 from provd.recovery.copies import Copies
-from provd.recovery.copy_file import BadCopy, OtherKey, owner_of, read_summary, verify
+from provd.recovery.copy_file import BadCopy, OtherKey, owner_of, read_summary
 from provd.recovery.key import FIELD, CopyKey
+from provd.recovery.sources import OTHER_KEY, Sources
 from provd.store.host_changes import Change
 from provd.store.recovery import recovery
 from provd.system.keys import KeyPair
 from provd.system.ssh import Session, connect, learn_host_key
-
-OTHER_KEY = "the copies were made with another recovery key. Use the last key of the former provd"
 
 
 @frozen(eq=False)
@@ -91,7 +87,7 @@ class Search:
         return [name for name in await nodes.list_copies(session) if owner_of(name) != own]
 
 
-async def borrow_access(login: RootLogin, key: CopyKey, ssh: SshSection) -> tuple[nodes.OpenNode, list[str]]:
+async def borrow_access(login: RootLogin, key: CopyKey, ssh: SshSection) -> Sources:
     """A cluster without quorum cannot add an SSH key, so this uses the one at the start of a copy.
 
     Raises `Refused` and `ClusterFailed`.
@@ -106,7 +102,8 @@ async def borrow_access(login: RootLogin, key: CopyKey, ssh: SshSection) -> tupl
         if errors and all(isinstance(one, OtherKey) for one in errors):
             raise Invalid(OTHER_KEY, FIELD)
         raise Conflict(f"{login.root.node_name} has no usable copy. Try another node, or a file")
-    addresses = {one.name: str(one.ip) for one in login.status.nodes if one.online and one.ip is not None}
+    # A holder that this node counts as offline may still answer.
+    addresses = {one.name: str(one.ip) for one in login.status.nodes if one.ip is not None}
     addresses[login.root.node_name] = str(login.address)
 
     @asynccontextmanager
@@ -117,29 +114,4 @@ async def borrow_access(login: RootLogin, key: CopyKey, ssh: SshSection) -> tupl
         async with connect(addresses[name], ssh.port, ssh.user, pair, [host_key.line]) as session:
             yield session
 
-    return open_node, sorted(addresses)
-
-
-async def fetch_newest(
-    open_node: nodes.OpenNode, names: Sequence[str], key: CopyKey, target: Path
-) -> tuple[str, list[str]]:
-    """Write it to `target`. Returns its node, and what was skipped. Raises `Refused` and `StoreError`."""
-    listed, problems = await nodes.on_each(open_node, names, nodes.list_copies)
-    skipped = [f"{node} could not be searched: {problem}" for node, problem in problems.items()]
-    copies = [(name, node, length) for node, found in listed.items() for name, length in found.items()]
-    with_other_key = []
-    for name, node, length in sorted(copies, reverse=True):
-        require_room(target.parent, 2 * length)
-        fetch = partial(nodes.fetch_copy, name=name, length=length, target=target)
-        problem = (await nodes.on_each(open_node, [node], fetch, nodes.TRANSFER_SECONDS))[1].get(node)
-        try:
-            if problem is None:
-                await trio.to_thread.run_sync(verify, target, key)
-                return node, skipped
-        except BadCopy as exc:
-            problem = str(exc)
-            with_other_key.append(isinstance(exc, OtherKey))
-        skipped.append(f"Skipped {name} on {node}: {problem}")
-    if with_other_key and all(with_other_key):
-        raise Invalid(OTHER_KEY, FIELD)
-    raise Conflict("no node has a usable copy", evidence=skipped, advice=["If you have a file, use that"])
+    return Sources(open_node, sorted(addresses))

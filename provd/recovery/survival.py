@@ -4,6 +4,8 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime, timedelta
 
 from provd.domain.checks import Check, warning
+from provd.domain.text.wording import listed
+from provd.recovery.history import newer_places, newer_until
 from provd.store.recovery.recovery import Kind, Place, State
 
 NAME = "Recovery"
@@ -13,6 +15,18 @@ TOO_OLD: Mapping[Kind, timedelta] = {
     Kind.FILE: timedelta(days=30),
 }
 WOULD_NOT = "provd would not survive its machine"
+OUTDATED_ADVICE = (
+    "Recover the newer state with `provd recovery restore --replace`, or give it up with "
+    "`provd recovery keep`. If a second provd runs from the same backup, shut one down first."
+)
+
+
+def outdated_message(state: State) -> str:
+    where = listed(places) if (places := newer_places(state)) else "nodes that do not answer"
+    return (
+        f"provd runs with an older state: there are copies on {where} that it has not written. "
+        f"The last one is named {newer_until(state):%Y-%m-%d %H:%M} UTC"
+    )
 
 
 def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check | None:
@@ -29,7 +43,10 @@ def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check |
         )
     if failing := [one.name for one in places if one.has_failed]:
         message = f"The last copy of provd was not saved on {', '.join(failing)}."
-        return warning(NAME, message, evidence, "Correct that, and run `provd recovery copy`.")
+        advice = "Correct that, and run `provd recovery copy`."
+        if state.directory in failing:
+            advice += ' To go without the directory, run `provd recovery directory ""`.'
+        return warning(NAME, message, evidence, advice)
     return None
 
 

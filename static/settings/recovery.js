@@ -56,6 +56,11 @@ wireForm("directory-form", async ({ directory }) => {
   await refresh();
 });
 
+wireForm("keep-form", async () => {
+  await post(`${PATH}/keep`);
+  await refresh();
+});
+
 wireForm("others-form", async ({ with_copies: copies }) => {
   await show(await call("DELETE", `${PATH}/others?with_copies=${Boolean(copies)}`), "The other provd has no access any more");
 });

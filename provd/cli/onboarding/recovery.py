@@ -85,6 +85,18 @@ def copy(client: Client) -> None:
 
 
 @recovery.command()
+@yes_option
+@click.pass_obj
+def keep(client: Client, yes: bool) -> None:
+    """Go on with an older state, and give up the newer copies."""
+    if client.get(PATH)["outdated"]:
+        confirm(
+            "The hosts, settings and saved settings that only the newer copies have are lost. Continue?", yes
+        )
+    show(client.post(f"{PATH}/keep"))
+
+
+@recovery.command()
 @click.argument("path")
 @click.pass_obj
 def directory(client: Client, path: str) -> None:

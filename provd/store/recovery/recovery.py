@@ -26,7 +26,6 @@ class State:
     named_at: datetime | None
     tried_at: datetime | None
     mark: str
-    notified: str
     other_copies: tuple[str, ...]
     other_access: tuple[str, ...]
     sealed_former: bytes | None
@@ -67,7 +66,7 @@ class Place:
 
 def state(db: Db) -> State:
     row = dict(db.execute("SELECT * FROM recovery").fetchone())
-    del row["id"]
+    del row["id"], row["notified"]  # Only release 0.6 has used the second.
     row |= {name: optional_moment(row[name]) for name in _TIMES}
     row |= {name: tuple(json.loads(row[name])) for name in _LISTS}
     return State(**row | {"declined": bool(row["declined"]), "newer": json.loads(row["newer"])})

@@ -13,6 +13,7 @@ from quart import Blueprint, Response, g, request
 
 from provd.domain.checks import CheckView, check_view
 from provd.domain.errors import ClusterFailed, Refused
+from provd.recovery.history import newer_places
 from provd.recovery.key import FILE_NAME, KeyText, key_file, new_recovery_key, parse_recovery_key
 from provd.recovery.nodes import DIRECTORY
 from provd.recovery.restore import Restored, RestoreRequest
@@ -57,6 +58,10 @@ class RecoveryView(TypedDict):
     """None: provd would survive its machine, or copies are declined."""
     directory: str
     places: Sequence[CopyPlaceView]
+    outdated: bool
+    """Whether provd has found copies that its state has not written. Recover them, or keep this state."""
+    newer_copies: Sequence[str]
+    """The places that have them."""
     other_copies: Sequence[str]
     """The nodes that had copies of another provd at the last search."""
     other_access: Sequence[str]
@@ -150,6 +155,13 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         await copies.make()
         return recovery_view(parts)
 
+    @routes.post("/api/recovery/keep")
+    @endpoint
+    async def keep_outdated_state() -> RecoveryView:
+        """Go on with this state, although there are newer copies. Its own copies then replace them."""
+        await copies.keep_state(g.actor)
+        return recovery_view(parts)
+
     @routes.get("/api/recovery/file")
     @endpoint
     async def download_copy() -> Annotated[Response, Media(BYTES)]:
@@ -174,8 +186,10 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def restore_from_copy(body: RestoreRequest) -> Accepted[RestoredView]:
         """Take over from the newest good copy on the nodes, or from the uploaded file."""
         done: Restored | Refused
+        # An outdated state must not have to resume or cancel its operations first.
+        busy = partial(what_runs, parts, with_paused=not copies.state.is_outdated)
         try:
-            done = await recovery.restorer.restore(body, g.actor, partial(what_runs, parts))
+            done = await recovery.restorer.restore(body, g.actor, busy)
         except Refused as exc:
             done = exc
         if isinstance(done, Refused):
@@ -234,6 +248,8 @@ def recovery_view(parts: Parts) -> RecoveryView:
             }
             for one in copies.places
         ],
+        "outdated": state.is_outdated,
+        "newer_copies": newer_places(state),
         "other_copies": state.other_copies,
         "other_access": state.other_access,
         "recovered_at": timestamp(state.recovered_at) if state.recovered_at else None,

@@ -15,12 +15,13 @@ from provd.web.daemon_parts import Parts
 from provd.web.http.tls import https_context
 
 
-def what_runs(parts: Parts) -> str:
+def what_runs(parts: Parts, *, with_paused: bool = True) -> str:
     """What the settings wait for, such as `the end of rebuild 7 of pve3`. Empty: nothing."""
-    if (renewal := parts.store.read(renewals.latest)) is not None and renewal.active:
+    if with_paused and (renewal := parts.store.read(renewals.latest)) is not None and renewal.active:
         return f"the end of the {renewal.kind} of the cluster's nodes"
     for operation in parts.store.read(operations.active):
-        return f"the end of {operation.noun} {operation.id} of {operation.hostname}"
+        if with_paused or not operation.paused:
+            return f"the end of {operation.noun} {operation.id} of {operation.hostname}"
     if any(job.state is JobState.RUNNING for job in parts.image_jobs.everything()):
         return "the end of the job on the page Images"
     if parts.cluster_connector.is_busy:

@@ -54,6 +54,8 @@ def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, scr
             page.get_by_role("link", name="Download a copy").click()
         copy.value.save_as(tmp_path / "copy")
         screenshots.look(page, "recovery: on")
+        with page.expect_response("**/api/recovery/copies"):
+            page.get_by_role("button", name="Copy now").click()
 
         page.goto("about:blank")
         lab.do(world.kill)
@@ -68,5 +70,8 @@ def test_a_single_node_gets_copies_and_a_new_provd_recovers(tmp_path, visit, scr
         witness.tolerate("net::ERR_")  # provd closes its connections for the takeover.
         page.get_by_role("button", name="Recover", exact=True).click()
         expect(page.locator("#recovered")).to_contain_text("What this provd had before")
+        page.get_by_label("Give up the newer copies").check()
+        screenshots.look(page, "recovery: an older state")
+        page.get_by_role("button", name="Keep this state").click()
         expect(page.locator("#survives")).to_be_visible()
         screenshots.look(page, "recovery: done")

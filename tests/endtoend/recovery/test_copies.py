@@ -215,7 +215,15 @@ async def test_recovers_from_a_file_when_no_node_is_left_and_arms_no_host(protec
 
     operator = partial(world.client.request, headers={"Authorization": f"Bearer {token}"})
     assert "can still log in" in (await operator("GET", PATH)).json()["check"]["message"]
-    for request in ("PUT ", "DELETE ", "POST /key", "GET /file", "POST /restore", "PATCH /upload"):
+    for request in (
+        "PUT ",
+        "DELETE ",
+        "POST /key",
+        "POST /keep",
+        "GET /file",
+        "POST /restore",
+        "PATCH /upload",
+    ):
         method, _, path = request.partition(" ")
         assert (await operator(method, f"{PATH}{path}")).status_code == 403
 
@@ -278,21 +286,16 @@ async def test_starts_without_its_sealing_key_and_connects_again(protected):
     assert "spare" in await hosts_of(world)
 
 
-async def test_reports_copies_that_are_too_old_once(protected):
+async def test_reports_copies_that_are_too_old(protected):
     world, _ = protected
     await world.stop()
     for name in world.members:
         await world.member_down(name)
     with closing(sqlite3.connect(world.database)) as db, db:
         db.execute("UPDATE copy_places SET taken_at = '2020-01-01T00:00:00+00:00'")
-    for _ in range(2):
-        await world.start()
-        assert (
-            "2020-01-01, which is too old" in (await world.call("POST", f"{PATH}/copies"))["check"]["message"]
-        )
-        await until(world, lambda _: world.rows("SELECT 1 FROM recovery WHERE notified <> ''"))
-        await world.stop()
-    assert world.rows("SELECT count(*) FROM activity WHERE event = 'recovery.overdue'") == [(1,)]
+    await world.start()
+    assert "2020-01-01, which is too old" in (await world.call("POST", f"{PATH}/copies"))["check"]["message"]
+    assert "recovery:overdue" in (await provd("attention", "list", config=world.lab.configuration)).out
 
 
 async def test_what_the_files_set_comes_back_as_settings(unconnected, tmp_path):
@@ -347,9 +350,14 @@ async def test_copies_that_are_newer_than_a_file_stay(protected, tmp_path):
     options = ["--key-file", str(tmp_path / "key"), "--file", str(file)]
     assert (await provd("recovery", "restore", *options, config=config)).status == 0
     await until(world, lambda now: not now["handover_owed"])
-    for _ in range(4):
-        await world.call("POST", f"{PATH}/copies")
+    await world.call("POST", f"{PATH}/copies", expect=409)
+    await world.call("DELETE", PATH)
+    assert (await world.call("PUT", PATH, {"recovery_key": key}))["newer_copies"] == ["pve1", "pve2"]
     assert newer in copies_on(world, "pve1")
+
+    assert (await provd("recovery", "keep", "--yes", config=config)).status == 0
+    assert copies_on(world, "pve1")[-1] > newer
+    await world.call("POST", f"{PATH}/keep", expect=409)
 
 
 async def test_a_copy_on_a_dead_node_does_not_count_and_is_not_forgotten(protected):

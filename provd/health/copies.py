@@ -1,0 +1,54 @@
+"""What the owner has to know about the copies of provd."""
+
+from collections.abc import Iterator
+from datetime import timedelta
+
+from attrs import evolve
+
+from provd.domain.activity import Event
+from provd.domain.checks import Check
+from provd.health.concerns import Action, Concern, Finding, Unseen
+from provd.recovery.recovery import Recovery
+from provd.recovery.survival import check_copies, overdue
+from provd.store.database import now
+
+NAME = "recovery"
+OPEN = Action(label="Open Recovery", href="/recovery", command="provd recovery status")
+GRACE = timedelta(minutes=40)
+"""provd tries twice more in this time, so the restart of a NAS is no alarm."""
+
+
+def of_copies(recovery: Recovery) -> Iterator[Finding]:
+    """Without a cluster or a directory, provd has no place for copies and no saved settings to lose."""
+    copies, check = recovery.copies, recovery.check()
+    state, has_cluster = copies.state, copies.contents.access.exists
+    if check is None:
+        return
+    if copies.lockout.is_locked_out:  # It has an event of its own.
+        yield from (_concern(check), Unseen(name=NAME))
+    elif state.is_outdated:
+        found = _concern(check, "outdated", Event.CONCERN_BEGAN)
+        yield from (evolve(found, is_urgent=True, grace=timedelta()), Unseen(name=NAME))
+    else:
+        gaps = list(_gaps(recovery)) if copies.key is not None and (has_cluster or state.directory) else []
+        if has_cluster and not any(isinstance(one, Concern) and one.check == check for one in gaps):
+            yield _concern(check)
+        yield from gaps
+
+
+def _gaps(recovery: Recovery) -> Iterator[Finding]:
+    state, places, at = recovery.copies.state, recovery.copies.places, now()
+    if (check := check_copies(state, places, at)) is None:
+        return
+    failing = frozenset(one.name for one in places if one.has_failed)
+    if overdue(state, places, at):
+        yield evolve(_concern(check, "overdue", Event.RECOVERY_OVERDUE), facts=failing)
+        yield Unseen(name=NAME, subject="failing")
+    elif failing:
+        yield evolve(_concern(check, "failing", Event.CONCERN_BEGAN), facts=failing)
+
+
+def _concern(check: Check, subject: str = "", event: Event | None = None) -> Concern:
+    return Concern(
+        name=NAME, subject=subject, message=check.message, action=OPEN, check=check, event=event, grace=GRACE
+    )
