@@ -173,7 +173,7 @@ def forecast_view(found: Forecast, report: PreflightReport) -> ForecastView:
     guests = [Item("guests that you give up", names, breaks=True)] if names else []
     return {
         "comes_back": views(found.comes_back),
-        "changes": views(found.changes),
+        "changes": views([*found.changes, *found.saved]),
         "archived": views(found.archived),
         "lost": views([*guests, *found.lost]),
     }

@@ -107,9 +107,10 @@ async def _announced(context: Context, snapshot: Snapshot, plan: Plan, release: 
     """What was not to come back. The archive is that of the operation that took the snapshot."""
     taken_by, read = snapshot.operation_id, context.fleet.store.read
     room = read(lambda db: safeguards.of(db, taken_by)).archive_room if taken_by is not None else 0
-    lists = await trio.to_thread.run_sync(forecast, evolve(plan, archive_room=room), release)
+    lists = await trio.to_thread.run_sync(forecast, evolve(plan, archive_room=room, is_saved=True), release)
     titles = {
         f"not restored, but in the archive (`provd host files {context.host.hostname}`)": lists.archived,
+        "not restored": lists.saved,
         "lost, as announced": lists.lost,
     }
     return [

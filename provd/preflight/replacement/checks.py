@@ -230,9 +230,12 @@ def settings(facts: ReplacementFacts) -> Check | None:
     lists = facts.newcomer.restoration.forecast
     if lists is None:
         return None
-    if lost := [str(item) for item in lists.lost if not item.is_usual]:
-        message = f"This does not come back from the saved settings. {'. '.join(lost)}."
-        return warning("settings", message, advice="If the old system disk can still be read, keep it.")
+    lost, saved = ([str(one) for one in items if not one.is_usual] for items in (lists.lost, lists.saved))
+    if lost or saved:
+        message = f"This does not come back from the saved settings. {'. '.join([*lost, *saved])}."
+        advice = ["If the old system disk can still be read, keep it."] if lost else []
+        advice += [f"`provd host files {facts.name}` has the saved files."] if saved else []
+        return warning("settings", message, advice=" ".join(advice))
     return ok("settings", f"provd found no setting or data of {facts.name} that the saved settings lack.")
 
 

@@ -71,7 +71,7 @@ class ReplacementReader:
             restore = request.restore or (snapshot.facts.restore if snapshot.pinned else Restore.EVERYTHING)
             mapped = old if candidate is None else network.with_cards(old, macs)
             links = facts.member.links if facts.member is not None else snapshot.facts.membership.links
-            plan = self.old_system.plan(new_host, mapped, restore, archive_room=0)
+            plan = evolve(self.old_system.plan(new_host, mapped, restore, archive_room=0), is_saved=True)
             restoration = Restoration(
                 restore=restore,
                 plan=plan,

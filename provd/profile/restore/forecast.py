@@ -26,6 +26,7 @@ MOST_SHOWN = 6
 LONGEST_NAME = 1000
 
 NO_ROOM = "for which the archive has no room"
+ONLY_SAVED = "only for download from the saved settings"
 
 _TOO_WIDE = re.compile(r"[^/]+|usr/[^/]+|var/lib(/vz)?")
 """The name of such a directory would not tell what is in it."""
@@ -62,9 +63,15 @@ class Forecast:
     archived: list[Item] = Factory(list)
     unarchived: set[str] = Factory(set)
     """The paths that are lost because the archive has no room for them."""
+    saved: list[Item] = Factory(list)
 
     def of(self, fate: Fate) -> list[Item]:
-        return {Fate.BACK: self.comes_back, Fate.ARCHIVE: self.archived, Fate.LOST: self.lost}[fate]
+        return {
+            Fate.BACK: self.comes_back,
+            Fate.ARCHIVE: self.archived,
+            Fate.SAVED: self.saved,
+            Fate.LOST: self.lost,
+        }[fate]
 
 
 def shown(names: Iterable[str]) -> str:
@@ -176,6 +183,8 @@ def _things(found: Forecast, things: Iterable[tuple[str, Thing]]) -> None:
         ]
         size = sum(sizes.values()) if has_sizes else None
         title = f"{thing.title}, {NO_ROOM}" if thing.lacks_room else thing.title
+        if thing.fate is Fate.SAVED:
+            title += f", {ONLY_SAVED}"
         found.of(thing.fate).append(Item(title, tuple(names), size, thing.breaks, thing.is_usual))
 
 

@@ -20,6 +20,8 @@ from provd.profile.restore.stock import Found, Kind, is_built_link
 class Fate(StrEnum):
     BACK = "comes_back"
     ARCHIVE = "archived"
+    SAVED = "saved"
+    """It is in no archive, but in the saved settings."""
     LOST = "lost"
 
 
@@ -117,6 +119,8 @@ def files(plan: Plan, release: str) -> Mapping[str, Thing]:
     for path in _in_order_of_worth(found):
         if room and found[path].size <= room:
             room = max(room - found[path].size, 1)
+        elif plan.is_saved and path in plan.old.files:
+            found[path] = evolve(found[path], fate=Fate.SAVED)
         else:
             found[path] = evolve(found[path], fate=Fate.LOST, lacks_room=plan.archive_room > 0)
     return found

@@ -54,6 +54,8 @@ class Plan:
     """The GiB of the old root volume, which can be more than the installer gives it."""
     archive_room: int = 0
     """How many bytes of the other files provd can keep."""
+    is_saved: bool = False
+    """`old` is from saved settings, whose files the owner can download."""
 
     @cached_property
     def topics(self) -> Mapping[str, Topic]:

@@ -10,7 +10,7 @@ from provd.domain.errors import ProfileFailed
 from provd.domain.installation.profile import Profile, Repositories
 from provd.domain.installation.restore import Restore
 from provd.profile.restore import actions, inventory, network, stock, transfer
-from provd.profile.restore.forecast import NO_ROOM
+from provd.profile.restore.forecast import NO_ROOM, ONLY_SAVED, forecast
 from provd.profile.restore.kernel import drivers
 from provd.profile.restore.kernel.next_boot import keep_cards, keep_names
 from provd.profile.restore.save import read_settings
@@ -41,6 +41,14 @@ async def test_what_does_not_fit_into_the_archive_is_lost(old):
     assert names(found.lost) == {f"{inventory.DATA}, {NO_ROOM}": ("/srv/film",)}
     wanted = inventory.to_archive(await old.plan(**choices))
     assert (wanted.promised, wanted.unarchived) == (["etc/own.conf", "opt/app/config"], {"srv/film"})
+
+
+async def test_what_the_saved_settings_have_is_not_lost(old):
+    for path in ("etc/own.conf", "srv/film"):
+        old.add(path, "x")
+    found = forecast(await old.plan(Restore.ESSENTIALS, is_saved=True), "trixie")
+    assert names(found.saved) == {f"added or changed files, {ONLY_SAVED}": ("/etc/own.conf",)}
+    assert names(found.lost) == {inventory.DATA: ("/srv/film",)}
 
 
 async def test_one_large_file_does_not_cost_its_directory(old):
