@@ -5,13 +5,15 @@ from datetime import datetime
 from ipaddress import IPv6Address
 from typing import TypedDict
 
-from attrs import frozen
+from attrs import evolve, frozen
 from quart import Blueprint
 
 from provd.domain.cluster.cluster import Guest
+from provd.domain.health import Contact
 from provd.domain.hosts import Host, HostId, IPAddress
 from provd.domain.installation.products import Product
 from provd.domain.lifecycle import SETTLED, State
+from provd.health import nodes
 from provd.store import images
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
@@ -52,7 +54,7 @@ class SystemView(TypedDict):
     release: str | None
     """What a node reports. For other hosts, what provd has installed."""
     online: bool | None
-    """null: the cluster does not list it."""
+    """As in its health. null: the cluster does not list it, or provd cannot tell."""
     guests: Sequence[GuestView] | None
     """null: unknown."""
     checked_at: Time | None
@@ -70,7 +72,9 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def show_system(host_id: HostId) -> SystemStatus:
         """Show the release and the guests of a host, from the last check of the cluster."""
-        found = running_system(parts, parts.fleet.host(host_id))
+        found = running_system(parts, host := parts.fleet.host(host_id))
+        if found is not None and (report := parts.store.read_cached(nodes.reports).get(host.hostname)):
+            found = _with_contact(found, report.reading.contact)
         return {"system": _view(found) if found is not None else None}
 
     return routes
@@ -102,6 +106,17 @@ def running_system(parts: Parts, host: Host) -> RunningSystem | None:
         address=host.ip,
         port=PORTS.get(product, port),
         release=f"{product.label} {image.release}" if image is not None else "",
+    )
+
+
+def _with_contact(system: RunningSystem, contact: Contact) -> RunningSystem:
+    """The last survey can be old, or come from a node whose own list is."""
+    if contact is Contact.ONLINE:
+        return evolve(system, online=True)
+    return evolve(
+        system,
+        online=None if contact in (Contact.UNKNOWN, Contact.UNLISTED) else False,
+        guests=system.guests and tuple(evolve(one, status="unknown") for one in system.guests),
     )
 
 

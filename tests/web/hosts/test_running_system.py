@@ -2,16 +2,18 @@
 
 from ipaddress import ip_address
 
+import pytest
 from attrs import evolve
 
 from provd.cli.status import described
 from provd.domain.cluster.cluster import Guest
 from provd.domain.errors import Reason
+from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.operations import Outcome
 from provd.domain.steps import StepRow
 from provd.store import hosts, images, operations, steps
-from provd.store.cluster import renewals
+from provd.store.cluster import node_readings, renewals
 from provd.store.database import now
 from provd.web.words import prose
 from web.page_lab import EVIL, Page, active, app_of, end, get, host_in, html, snapshot_of
@@ -37,6 +39,17 @@ async def test_shows_address_release_and_guests(parts):
     assert "https://[2001:db8::5]:8006/" in set(tile.all("href")) & set(page.all("href"))
     system = (await (await get(parts, f"/api/hosts/{host.id}/system")).get_json())["system"]
     assert [one["vmid"] for one in system["guests"]] == [100, 103]
+
+
+@pytest.mark.parametrize(
+    ("contact", "online"), [(Contact.ONLINE, True), (Contact.SILENT, False), (Contact.UNKNOWN, None)]
+)
+async def test_the_health_counts_and_not_an_old_list_of_nodes(parts, contact, online):
+    host = await host_in(parts, State.READY)
+    see_member(parts, (Guest(vmid=100, kind="qemu", node="pve1", name="web", status="running"),))
+    await parts.store.write(lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=contact)}))
+    system = (await (await get(parts, f"/api/hosts/{host.id}/system")).get_json())["system"]
+    assert (system["online"], system["guests"][0]["status"]) == (online, "running" if online else "unknown")
 
 
 async def test_unread_guests_are_not_shown_as_none(parts):
