@@ -76,6 +76,8 @@ def _node_row(node: Json) -> tuple[str, ...]:
 def pending_words(node: Json) -> str:
     pending = node["pending_updates"]
     updates = "unknown" if pending is None else str(pending or "none")
+    if node.get("pinned_kernel"):
+        updates += ", kernel pinned"
     if node.get("restart_due") or (node["needs_restart"] and not pending):
         return f"{updates}, restart due"
     return f"{updates}, with a restart" if node["needs_restart"] else updates

@@ -259,6 +259,8 @@ class OperationOptions:
     """An update restarts the member if that is due."""
     shut_down_guests: bool = False
     """Guests that cannot move are off during that restart."""
+    unpin_kernel: bool = False
+    """That restart tries the newest kernel, and ends the pin if it works."""
     restore: Restore = Restore.ESSENTIALS
     kept_address: StaticAddress | None = None
     """The address of that member, which becomes an option of the host."""

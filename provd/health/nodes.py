@@ -29,6 +29,8 @@ class NodeReport:
     """None: unknown."""
     needs_restart: bool = False
     """Now, or after those updates."""
+    pinned_kernel: str | None = None
+    """Only if it holds a newer one back."""
     saved_at: datetime | None = None
     """When its saved settings were last known to be current."""
 
@@ -84,5 +86,6 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
         health=health,
         pending_updates=pending.count if pending is not None else None,
         needs_restart=pending is not None and bool(pending.restart_expected),
+        pinned_kernel=pending.next_kernel if pending is not None and pending.pin else None,
         saved_at=max(readable, default=None),
     )

@@ -23,20 +23,26 @@ class MaintenanceRequest:
 
 
 @frozen(kw_only=True)
-class RestartRequest(MaintenanceRequest):
+class _GuestRequest(MaintenanceRequest):
     shut_down_guests: bool = False
     """Allow provd to shut down guests that cannot move, and to start them again after the restart. It never
     forces a guest to stop."""
 
 
 @frozen(kw_only=True)
-class UpdateRequest(RestartRequest):
+class RestartRequest(_GuestRequest):
+    unpin_kernel: bool = False
+    """Try the newest installed kernel in spite of a pin. The pin ends if that kernel passes its trial."""
+
+
+@frozen(kw_only=True)
+class UpdateRequest(_GuestRequest):
     restart_hosts: bool = True
     """False: only install the updates, also if a restart is due."""
 
 
 @frozen(kw_only=True)
-class ClusterRestartRequest(RestartRequest):
+class ClusterRestartRequest(_GuestRequest):
     hosts: tuple[HostId, ...] | None = None
     """Restarted in this order. Default: all nodes that are registered."""
     window: Annotated[Window, Window.parse] | None = None
@@ -73,7 +79,11 @@ class ClusterUpdateRequest(UpdateRequest):
         return ()
 
 
-def _choice(request: RestartRequest | MemberOptions) -> GuestChoice:
+def _unpins(request: RestartRequest | MemberOptions) -> bool:
+    return isinstance(request, RestartRequest) and request.unpin_kernel
+
+
+def _choice(request: _GuestRequest | MemberOptions) -> GuestChoice:
     return GuestChoice(restart_guests=request.restart_guests, shut_down_guests=request.shut_down_guests)
 
 
@@ -85,14 +95,14 @@ class RestartStarter:
     async def check_member(
         self, host_id: HostId, options: RestartRequest | MemberOptions
     ) -> tuple[PreflightReport, Facts]:
-        found = await self.checks.restart(host_id, _choice(options))
+        found = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
         return found.report, found.facts
 
     async def start_member(
         self, host_id: HostId, by: str, options: RestartRequest | MemberOptions
     ) -> Operation:
         """Raises `BlockedByChecks`."""
-        found = await self.checks.restart(host_id, _choice(options))
+        found = await self.checks.restart(host_id, _choice(options), unpin=_unpins(options))
         return await _start(self.operations, Kind.RESTART, found, by, drain=found.drains, restart=True)
 
 
@@ -151,5 +161,6 @@ async def _start(
         is_scheduled=is_scheduled,
         may_restart=restart,
         shut_down_guests=found.choice.shut_down_guests,
+        unpin_kernel=found.unpins,
     )
     return await operations.start(found.report.host_id, kind, by, options)

@@ -8,7 +8,7 @@ from attrs import evolve, frozen
 from provd.absence import conditions
 from provd.absence.facts import Absence, Purpose
 from provd.absence.guest_plan import plan_guests
-from provd.absence.quorum import regain_quorum, unread_maintenance
+from provd.absence.quorum import regain_quorum, unexpected_restart, unread_maintenance
 from provd.domain.checks import Check, impossible, ok, unknown, warning
 from provd.domain.cluster.updates import Outlook, Updates
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -23,6 +23,7 @@ from provd.preflight.protection import runs_provd
 from provd.updates.boot.checks import check_next_boot
 from provd.updates.boot.facts import read_next_boot
 from provd.updates.checks import FINISH_PACKAGES, check_updates
+from provd.updates.kernels.pins import check_unpin
 from provd.updates.pending import READ_SECONDS, PendingUpdates
 
 WITHOUT_RESTART = "Or install the updates without a restart (`--no-restart`)."
@@ -43,6 +44,8 @@ class CheckedMember:
     updates: Updates
     """Empty if the member did not answer."""
     choice: GuestChoice
+    unpins: bool = False
+    """`updates` is what the member would report without its pin."""
 
     @property
     def drains(self) -> bool:
@@ -70,23 +73,30 @@ class MemberChecks:
         elif found.updates.packages and restart:
             found = evolve(found, report=evolve(found.report, outlook=Outlook(may_restart=True)))
             checks.append(ok("restart", "provd expects no restart, unless a package requests one."))
+            checks += filter(None, [unexpected_restart(found.facts)])
         elif found.updates.packages:
             checks.append(ok("restart", f"provd does not restart {name}, even if a package requests it."))
         return _with(found, checks)
 
-    async def restart(self, host_id: HostId, choice: GuestChoice) -> CheckedMember:
+    async def restart(self, host_id: HostId, choice: GuestChoice, *, unpin: bool = False) -> CheckedMember:
         """Raises `NotFound`."""
         found = await self._ask(host_id, "restarted", choice, refresh=False)
+        if unpin and not found.report.blockers:
+            found = _without_pin(found)
         found = _with(found, self.pending.check_kernel(found.facts.name, evolve(found.updates, packages=())))
         if found.updates.is_unfinished:
             message = f"dpkg has not finished an installation on {found.facts.name}."
             found = _with(found, [impossible("packages", message, advice=FINISH_PACKAGES)])
         return found if found.report.blockers else await self._restart(found)
 
-    async def restart_now(self, host_id: HostId, updates: Updates, choice: GuestChoice) -> PreflightReport:
+    async def restart_now(
+        self, host_id: HostId, updates: Updates, choice: GuestChoice, *, unpin: bool = False
+    ) -> PreflightReport:
         """For the running operation."""
         facts = evolve(await self.preflight.collect_member(host_id), busy=None)
         found = _checked(facts, "restarted", updates, choice)
+        if unpin:
+            found = _without_pin(found)
         return (found if found.report.blockers else await self._restart(found)).report
 
     async def start_maintenance(self, host_id: HostId, *, restart_guests: bool) -> CheckedMember:
@@ -138,7 +148,8 @@ class MemberChecks:
         )
 
         async def look_at_boot() -> None:
-            boot.extend(await self._next_boot(found.facts.name))
+            kernel = found.updates.next_kernel if found.unpins else ""
+            boot.extend(await self._next_boot(found.facts.name, kernel))
 
         async with trio.open_nursery() as nursery:
             nursery.start_soon(look_at_boot)
@@ -159,12 +170,12 @@ class MemberChecks:
             ],
         )
 
-    async def _next_boot(self, name: str) -> list[Check]:
+    async def _next_boot(self, name: str, kernel: str) -> list[Check]:
         why = f"no response within {duration(READ_SECONDS)}"
         with trio.move_on_after(READ_SECONDS):
             try:
                 async with self.pending.admin.open_node(name) as session:
-                    return check_next_boot(name, await read_next_boot(session.run))
+                    return check_next_boot(name, await read_next_boot(session.run, kernel))
             except (ClusterFailed, SshFailed) as exc:
                 why = str(exc)
         return [
@@ -180,6 +191,11 @@ def _checked(facts: Facts, participle: str, updates: Updates, choice: GuestChoic
     )
     checks = [_running_member(facts), *filter(None, [unread_maintenance(facts)])]
     return _with(CheckedMember(report=report, facts=facts, updates=updates, choice=choice), checks)
+
+
+def _without_pin(found: CheckedMember) -> CheckedMember:
+    check = check_unpin(found.facts.name, found.updates)
+    return _with(evolve(found, updates=found.updates.unpinned, unpins=found.updates.can_unpin), [check])
 
 
 def _running_member(facts: Facts) -> Check:

@@ -3,12 +3,11 @@
 PROVD_ROOT is a prefix for paths, so that tests can run them in a directory. On a real node it is empty.
 """
 
-from shlex import quote
-
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.roles import FUNCTIONS
 from provd.profile.restore.kernel.drivers import LOADER
 from provd.updates.ceiling import PINS
+from provd.updates.kernels.installed import LIST_KERNELS
 
 NOT_STARTED = 3
 """Exit status of `log_command`."""
@@ -86,13 +85,14 @@ echo "$status" >"$d/status"
 """
 
 # It has its own session and writes to a file, so neither provd nor the connection can interrupt dpkg.
-_START = f"""\
-d="$r/run/$1"
+_START = """\
+d="$r/run/$1" job="$2"
+shift 2
 mkdir -p "$d" && cd / && exec 9>"$d/lock" || exit
 flock -n 9 && [ ! -e "$d/log" ] || exit 0
 trap "" HUP
 : >"$d/log"
-setsid sh -c {quote(_INSTALL)} provd-update "$d" "$2" "$3" >>"$d/log" 2>&1 </dev/null &
+setsid sh -c "$job" provd-update "$d" "$@" >>"$d/log" 2>&1 </dev/null &
 echo $! >"$d/pid"
 """
 
@@ -135,12 +135,17 @@ _RESTART = f"""\
 
 def read_command(*, refresh: bool, limited: bool = False) -> str:
     """Print what apt plans. `refresh`: download the package lists first. `limited`: obey the ceiling."""
-    return shell(_head(limited) + FUNCTIONS + LOADER + _READ, "refresh" if refresh else "")
+    return shell(_head(limited) + FUNCTIONS + LOADER + LIST_KERNELS + _READ, "refresh" if refresh else "")
 
 
 def start_command(run: str, digest: str, *, needs_restart: bool, limited: bool = False) -> str:
     """Begin to install the plan with this digest, unless `run` has begun already."""
-    return shell(_head(limited) + _START, _directory(run), digest, "restart" if needs_restart else "")
+    return detach_command(run, _INSTALL, digest, "restart" if needs_restart else "", limited=limited)
+
+
+def detach_command(run: str, job: str, *words: str, limited: bool = False) -> str:
+    """Begin the script `job`, unless `run` has begun. Its first argument is the directory for `status`."""
+    return shell(_head(limited) + _START, _directory(run), job, *words)
 
 
 def log_command(run: str, after: int, *, wait: bool = True) -> str:

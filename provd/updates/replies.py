@@ -10,6 +10,7 @@ from provd.domain.cluster.updates import Package, Space, Updates
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.ssh import Completed
+from provd.updates.kernels.installed import parse_kernels
 
 _INSTALLED = re.compile(r"Inst (\S+) (?:\[(\S+)\] )?\((\S+) ")
 _REMOVED = re.compile(r"Remv (\S+)(?: \[(\S+)\])?")
@@ -56,6 +57,8 @@ def parse_updates(done: Completed) -> Updates:
         kernel=one_line("".join(found["kernel"])),
         next_kernel=one_line(chosen.removeprefix("-")),
         kernel_pinned=why not in ("", "newest"),
+        can_unpin=why == "default" and chosen in found["pin"],
+        kernels=tuple(parse_kernels(found)),
         restart_requested=bool(found["restart"]),
         ceph=bool(found["ceph"]),
     )

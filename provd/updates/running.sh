@@ -24,6 +24,7 @@ printf '%s\n' "$links" |
     awk '$1 == "LINK" { link = $3 } $NF == "connected" { print "working corosync link " link }' | sort -u
 ! voters 2>/dev/null | grep -qF '(local)' || echo "working the vote of the QDevice"
 
+ls "$r/sys/class/net/" >/dev/null 2>&1 || echo "unread its network links"
 # A bridge without a card has no carrier while its guests are away.
 for link in "$r"/sys/class/net/*; do
     case "${link##*/}" in fwbr* | docker* | br-*) continue ;; esac
@@ -39,9 +40,17 @@ for link in "$r"/sys/class/net/*; do
 done
 
 # The storages have those in /mnt/pve, and a backup has those in /mnt/vzsnap. The source of a mount can be empty.
-awk -F '[ ]' '$2 !~ /^\/(proc|sys|dev|run|tmp|var\/tmp|snap|mnt\/(pve|vzsnap[0-9]*)|var\/lib\/(lxc|docker|containers|kubelet))(\/|$)/ &&
-    $2 !~ /\/((sub|base)vol-[0-9]|\.zfs\/)/ && $3 !~ /^(tmpfs|overlay|nsfs)$/ { print "working mount " $2 }' \
-    "$r/proc/mounts" 2>/dev/null | sort -u
+mounts="$(cat "$r/proc/mounts" 2>/dev/null)" || echo "unread its mounts"
+printf %s "$mounts" | awk -F '[ ]' '$2 !~ /^\/(proc|sys|dev|run|tmp|var\/tmp|snap|mnt\/(pve|vzsnap[0-9]*)|var\/lib\/(lxc|docker|containers|kubelet))(\/|$)/ &&
+    $2 !~ /\/((sub|base)vol-[0-9]|\.zfs\/)/ && $3 !~ /^(tmpfs|overlay|nsfs)$/ { print "working mount " $2 }' | sort -u
+
+# The guests whose last task has stopped them. The fields 5 to 7 of a UPID are its start, its type and its guest.
+cat "$r/var/log/pve/tasks/index.1" "$r/var/log/pve/tasks/index" "$r/var/log/pve/tasks/active" 2>/dev/null |
+    cut -d ' ' -f 1 | sort -t : -k 5,5 -k 4,4 | awk -F : '
+        $6 == "stopall" { last["all"] = $0 }
+        $6 ~ /^(qm|vz)(shutdown|stop|suspend|pause|destroy)$/ { last[$7] = $0 }
+        $6 ~ /^(qm|vz)(start|resume)$/ { delete last[$7] }
+        END { for (guest in last) print "stop", guest, last[guest] }'
 
 # Others may end by themselves, so a service is only down if it has failed, or should start at boot.
 if enabled="$(systemctl list-unit-files --no-legend --type=service --state=enabled)" &&

@@ -58,6 +58,8 @@ class NodeHealthView(TypedDict):
     """null: unknown."""
     needs_restart: bool
     """Now, or after those updates."""
+    pinned_kernel: str | None
+    """null: provd knows of no pin that holds a newer kernel back."""
     settings_saved_at: Time | None
     """When its newest readable saved settings were last known to be current."""
 
@@ -181,6 +183,7 @@ def health_view(report: NodeReport) -> NodeHealthView:
         "pools_checked_at": rfc3339(reading.pools_at) if reading.pools_at else None,
         "pending_updates": report.pending_updates,
         "needs_restart": report.needs_restart,
+        "pinned_kernel": report.pinned_kernel,
         "settings_saved_at": rfc3339(report.saved_at) if report.saved_at else None,
     }
 

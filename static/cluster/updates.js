@@ -14,6 +14,7 @@ const update = (fields) => ({ ...restart(fields), restart_hosts: Boolean(fields.
 export function wireHostUpdates(id) {
   wireChecked("update", `/api/hosts/${id}/update`, update, watch);
   wireChecked("restart", `/api/hosts/${id}/restart`, restart, watch);
+  wireChecked("unpin", `/api/hosts/${id}/restart`, (fields) => ({ ...restart(fields), unpin_kernel: true }), watch);
   wireChecked("maintenance", `/api/hosts/${id}/maintenance`, guests, watch);
 }
 

@@ -5,7 +5,9 @@ from playwright.sync_api import expect
 from browser.homelab import open_homelab
 from browser.pages import choose, open_page
 from deploy.lab.cluster.state import Guest
+from deploy.lab.machine.kernels import install_kernel
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
+from deploy.lab.machine.root_directory import write_file
 
 
 def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
@@ -59,4 +61,13 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         page.locator("#restart-go").click()
         expect(page.locator("#outcome")).to_contain_text("done")
         assert running_kernel(machine.root) == NEW_KERNEL
+
+        write_file(machine.root / "etc/kernel/proxmox-boot-pin", f"{NEW_KERNEL}\n")
+        install_kernel(machine.root, "6.17.13-1-pve")
+        lab.call("POST", "/api/cluster/updates")
+        open_page(page, f"/hosts/{host['id']}#unpin")
+        expect(page.locator("#updates")).to_contain_text("Kernel held back")
+        expect(page.locator("#unpin-checks")).to_contain_text("ends if kernel 6.17.13-1-pve works")
+        expect(page.locator("#unpin-go")).to_be_enabled()
+        screenshots.look(page, "host-unpin")
         page.close()

@@ -3,8 +3,9 @@
 from unittest.mock import AsyncMock, Mock
 
 import pytest
+from attrs import evolve
 
-from preflight.test_checks import GOOD
+from preflight.test_checks import GOOD, cluster, seen
 from provd.cli.members.replace import _plan
 from provd.domain.cluster.updates import Package, Updates
 from provd.preflight.running_member import GuestChoice, MemberChecks
@@ -42,3 +43,14 @@ def test_a_replacement_advises_no_restore_that_was_asked_for(asked, restorable, 
     guest = {"vmid": 101, "name": "web", "message": "Its fate.", "restorable": restorable, "backup": backup}
     plan = _plan({"cards": [], "new_disks": {}, "guests": [guest]}, {"restore_guests": (asked,)})
     assert plan["Guests"] == [f"101 web: Its fate.{said}"]
+
+
+@pytest.mark.parametrize(
+    ("count", "restart", "warns"), [(2, True, 1), (2, False, 0), (1, True, 0), (3, True, 0)]
+)
+async def test_a_pair_hears_beforehand_what_an_unexpected_restart_costs(count, restart, warns):
+    facts = seen(cluster=evolve(cluster(3), nodes=cluster(3).nodes[-count:]))
+    pending = Mock(ask=AsyncMock(return_value=Updates(packages=CURL)), check_kernel=lambda *_: [])
+    checks = MemberChecks(Mock(collect_member=AsyncMock(return_value=facts)), pending)
+    found = await checks.update(GOOD.host.id, GuestChoice(), restart=restart)
+    assert [one.result for one in found.report.checks if one.name == "quorum"] == ["warning"] * warns

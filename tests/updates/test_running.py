@@ -4,6 +4,7 @@ import socket
 
 import pytest
 import trio
+from attrs import evolve
 
 from endtoend.recovery.faulty_programs import held
 from fake_root import FakeRoot
@@ -26,6 +27,8 @@ def node(tmp_path):
     root = FakeRoot(tmp_path)
     root.put("proc/sys/kernel/random/boot_id", "first\n")
     root.put("units", "")
+    root.put("proc/mounts", "")
+    (tmp_path / "sys/class/net").mkdir(parents=True)
     (tmp_path / "var/lib").mkdir(parents=True)
     root.program("systemctl", SYSTEMCTL)
     for name in (
@@ -173,3 +176,29 @@ async def test_a_mount_without_a_source_is_recorded(node):
 async def test_links_that_corosync_does_not_list_are_unread(node, said, is_unread):
     node.program("corosync-cfgtool", f"echo {said}; exit 1")
     assert ("its corosync links" in (await read(node)).unread) is is_unread
+
+
+async def test_mounts_and_links_that_cannot_be_listed_are_not_taken_for_none(node):
+    (node.root / "proc/mounts").unlink()
+    (node.root / "sys/class/net").rmdir()
+    assert (await read(node)).unread == ("its network links", "its mounts")
+
+
+@pytest.mark.parametrize(
+    ("tasks", "is_lost"),
+    [
+        ([], True),
+        (["qmshutdown:100"], False),
+        (["vzstart:100", "vzstop:100"], False),
+        (["qmshutdown:101"], True),
+        (["qmshutdown:100", "qmstart:100"], True),
+        (["stopall:", "qmshutdown:100"], True),
+    ],
+)
+async def test_a_guest_that_the_owner_has_stopped_meanwhile_is_not_lost(node, tasks, is_lost):
+    old = ["stopall:", "qmshutdown:100"]
+    upids = [f"UPID:pve1:00000001:00000001:{at:08X}:{one}:root@pam:" for at, one in enumerate(old + tasks, 7)]
+    node.put("var/log/pve/tasks/index", "".join(f"{one} 00000009 got timeout\n" for one in upids[:2]))
+    before = evolve(await read(node), guests=(100,))
+    node.put("var/log/pve/tasks/active", "".join(f"{one} 0\n" for one in reversed(upids)))
+    assert before.lost_in(await read(node)) == ["guest 100"] * is_lost

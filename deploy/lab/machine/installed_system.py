@@ -59,6 +59,8 @@ class InstalledSystem:
         runs in a nursery.
         """
         machine = PveRoot(self.root)
+        if not kernels.has_kernel(self.root):
+            kernels.use_grub(self.root)
         boot_kernel(self.root)
         defect = kernels.defect_of(self.root, running_kernel(self.root))
         if defect is kernels.Defect.HANGS:

@@ -1,8 +1,9 @@
 """The kernels and the boot loader of a simulated machine.
 
-By default it is like GRUB on LVM: it reads the pins, and has no real one-time entry. It writes no menu.
+By default it is like GRUB on LVM: it reads the pins, and has no real one-time entry.
 """
 
+import re
 import subprocess
 from enum import StrEnum
 from pathlib import Path
@@ -14,6 +15,7 @@ NEXT_BOOT_PIN = "etc/kernel/next-boot-pin"
 NO_NETWORK = "run/no-network"
 """While it exists, no ping gets an answer."""
 PARTITION = "AAAA-0001"
+MENU = "boot/grub/grub.cfg"
 
 _FIRMWARE = "var/lib/firmware-state"
 _VARIABLES, _VENDOR = "sys/firmware/efi/efivars", "4a67b082-0a4c-41cf-b6c7-440b29bb8c4f"
@@ -26,19 +28,32 @@ class Defect(StrEnum):
     """It stops before the first service."""
 
 
+_OWN_MENU = "# simulated"
+_WRITE_MENU = f"""\
+write_menu() (
+    cd "$PROVD_ROOT" && grep -qsx '{_OWN_MENU}' {MENU} || exit 0
+    pin="$(cat {NEXT_BOOT_PIN} etc/kernel/proxmox-boot-pin 2>/dev/null | head -n 1)"
+    {{
+        printf '{_OWN_MENU}\\nset default="%s"\\n' "${{pin:-0}}"
+        ls -rv boot | sed -n "s|^vmlinuz-\\(.*\\)|menuentry '\\1' {{\\nlinux /&\\n}}|p"
+    }} >{MENU}.$$ && mv {MENU}.$$ {MENU}
+)
+"""
 # `install_kernel RELEASE`. The initrd is the list of its files.
-INSTALL_KERNEL = """\
-install_kernel() {
+INSTALL_KERNEL = f"""\
+{_WRITE_MENU}install_kernel() {{
     modules="$PROVD_ROOT/usr/lib/modules/$1"
     mkdir -p "$PROVD_ROOT/boot" "$modules"
     : >>"$PROVD_ROOT/boot/vmlinuz-$1"
     : >>"$modules/modules.dep"
     printf 'kernel/%s.ko\\n' fs/ext4/ext4 drivers/md/dm-mod >"$modules/modules.builtin"
     echo "usr/lib/modules/$1/zfs/zfs.ko" >"$PROVD_ROOT/boot/initrd.img-$1"
-}
+    write_menu
+}}
 """
 _BOOT_TOOL = f"""\
-cd "$PROVD_ROOT" && mkdir -p etc/kernel || exit
+{_WRITE_MENU}cd "$PROVD_ROOT" && mkdir -p etc/kernel || exit
+trap write_menu EXIT
 case "$1 $2 $4" in
     "kernel pin ") echo "$3" >etc/kernel/proxmox-boot-pin;;
     "kernel pin --next-boot") echo "$3" >{NEXT_BOOT_PIN};;
@@ -60,7 +75,15 @@ _BOOTCTL = f"""\
 printf %s "$2" >{_FIRMWARE}/one-shot
 printf '....%s' "$2" >{_VARIABLES}/LoaderEntryOneShot-{_VENDOR}
 """
+_DPKG = f"""\
+{_WRITE_MENU}[ "$1" = --purge ] && cd "$PROVD_ROOT" || exit 0
+for release in $(printf '%s\\n' "$@" | sed -n 's/^proxmox-kernel-\\(.*-pve\\)-signed$/\\1/p'); do
+    rm -rf "boot/vmlinuz-$release" "boot/initrd.img-$release" "usr/lib/modules/$release"
+done
+write_menu
+"""
 PROGRAMS = {
+    "dpkg": _DPKG,
     "proxmox-boot-tool": _BOOT_TOOL,
     "bootctl": _BOOTCTL,
     "lsinitramfs": 'cat "$1"\n',
@@ -79,6 +102,20 @@ def defect_of(root: Path, release: str) -> Defect | None:
     return Defect(name) if name else None
 
 
+def install_kernel(root: Path, release: str) -> None:
+    _shell(root, f'{INSTALL_KERNEL}install_kernel "$1"', release)
+
+
+def has_kernel(root: Path) -> bool:
+    return any(root.glob("boot/initrd.img-*"))
+
+
+def use_grub(root: Path) -> None:
+    """Give a machine a menu that follows its kernels and pins. Without one, its boot loader is unknown."""
+    write_file(root / MENU, f"{_OWN_MENU}\n")
+    _shell(root, f"{_WRITE_MENU}write_menu")
+
+
 def use_systemd_boot(root: Path) -> None:
     """Give a machine that has booted a boot partition with systemd-boot, which has a real one-time entry."""
     write_file(root / _FIRMWARE / "one-shot", "")
@@ -90,14 +127,14 @@ def use_systemd_boot(root: Path) -> None:
 
 def choose_kernel(root: Path) -> str:
     """What the boot loader does. A new machine gets its first kernel."""
-    if not (root / f"boot/initrd.img-{FIRST_KERNEL}").exists():
-        _shell(root, f'{INSTALL_KERNEL}install_kernel "$1"', FIRST_KERNEL)
+    if not has_kernel(root):
+        install_kernel(root, FIRST_KERNEL)
     once = ""
     if (variable := root / _FIRMWARE / "one-shot").exists():
         once = _text(variable).removeprefix("proxmox-").removesuffix(".conf")
         variable.write_text("")
         _announce_systemd_boot(root)
-    newest = max(file.name.removeprefix("vmlinuz-") for file in root.glob("boot/vmlinuz-*"))
+    newest = max((file.name.removeprefix("vmlinuz-") for file in root.glob("boot/vmlinuz-*")), key=_numbers)
     return once or _text(root / NEXT_BOOT_PIN) or _text(root / "etc/kernel/proxmox-boot-pin") or newest
 
 
@@ -116,6 +153,10 @@ def _announce_systemd_boot(root: Path) -> None:
 def _shell(root: Path, script: str, *words: str) -> None:
     environment = {"PROVD_ROOT": str(root), "PATH": "/usr/bin:/bin"}
     subprocess.run(["sh", "-c", script, "sh", *words], env=environment, check=True, stdin=subprocess.DEVNULL)
+
+
+def _numbers(release: str) -> list[int]:
+    return [int(one) for one in re.findall(r"\d+", release)]
 
 
 def _text(file: Path) -> str:

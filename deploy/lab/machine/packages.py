@@ -126,6 +126,7 @@ def boot_kernel(root: Path) -> None:
     """Start the chosen kernel, with a new boot ID and without what the last boot left in /run."""
     write_file(root / "proc/sys/kernel/osrelease", f"{kernels.choose_kernel(root)}\n")
     write_file(root / "proc/modules", "")
+    write_file(root / "proc/mounts", "")
     write_file(root / "proc/sys/kernel/random/boot_id", f"{uuid.uuid4()}\n")
     for name in ("reboot-required", "provd-restart-wanted", "dpkg-runs", "no-network"):
         (root / "run" / name).unlink(missing_ok=True)

@@ -20,7 +20,7 @@ _SILENT = (
     *("pvenode", "findfs", "mount", "umount", "swapon", "df", "ifquery", "lvextend"),
     *("dkms", "ldconfig", "newaliases", "update-ca-certificates", "locale-gen", "systemd-hwdb", "apt-cache"),
     *("apt-mark", "modinfo"),
-    *("apt", "dpkg", "service", "pvesubscription", "debconf-set-selections"),
+    *("apt", "service", "pvesubscription", "debconf-set-selections"),
 )
 # From psmisc, which Proxmox VE does not install.
 _MISSING = ("fuser", "killall", "pstree")
@@ -47,6 +47,7 @@ esac
 _DPKG_QUERY = """\
 case "$*" in
     *Conffiles*) exit;;
+    *Abbrev*) ls "$PROVD_ROOT/boot" | sed -n 's/^vmlinuz-\\(.*\\)/ii  proxmox-kernel-\\1-signed/p'; exit;;
     *Package*) cd "$PROVD_ROOT/var/lib/dpkg/info" && ls | sed 's/\\.list$//'; exit;;
 esac
 for name; do :; done

@@ -69,6 +69,7 @@ def update_host(
 @host_argument
 @guests_option
 @shut_down_option
+@click.option("--unpin-kernel", is_flag=True, help="Try the newest kernel, and end the pin if it works.")
 @dry_run_option
 @verbose_option
 @wait_option
@@ -80,6 +81,7 @@ def restart_host(
     host: str,
     restart_guests: bool,
     shut_down_guests: bool,
+    unpin_kernel: bool,
     dry_run: bool,
     verbose: bool,
     waits: bool,
@@ -90,7 +92,7 @@ def restart_host(
 
     Its guests migrate to other nodes, and back afterwards.
     """
-    request = _guests(restart_guests, shut_down_guests)
+    request = _guests(restart_guests, shut_down_guests) | ({"unpin_kernel": True} if unpin_kernel else {})
     if started := _start_host(client, "restart", host, request, dry_run, verbose, yes, output):
         finish(client, started, waits, output)
 
@@ -220,6 +222,8 @@ def updates(client: Client, refresh: bool, output: str) -> None:
     ]
     print_table(("host", "updates", "restart", "kernel", "checked"), rows, none="No node is registered")
     for one in found:
+        if pin := one.get("pin"):
+            click.secho(f"{pin['message']} {pin['advice']} Next: {pin['command']}", fg="yellow", err=True)
         if one["problem"]:
             click.secho(f"{one['hostname']}: {one['problem']}", fg="yellow", err=True)
 

@@ -4,9 +4,10 @@ import re
 from datetime import datetime, timedelta
 from enum import StrEnum
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.domain.cluster.cluster import Guest
+from provd.domain.cluster.kernels import Kernel, Pin, oldest_first, unneeded
 from provd.domain.cluster.versions import is_older
 
 _KERNEL = re.compile(r"(?:proxmox-kernel|pve-kernel|linux-image)-(\d+\.\d+\.\d+.*?)(?:-signed|-unsigned)?")
@@ -102,6 +103,12 @@ class Updates:
     """The one that the next boot starts."""
     kernel_pinned: bool = False
     """A pin or a setting of the boot loader chooses it, so a newer kernel would not start."""
+    can_unpin: bool = False
+    """That is a pin of proxmox-boot-tool."""
+    kernels: tuple[Kernel, ...] = ()
+    """The installed ones of the same flavor as the running one."""
+    previous_kernel: str = ""
+    """The last other one that provd has seen it run. The store adds it."""
     restart_requested: bool = False
     """By a package or by the host's profile."""
     ceph: bool = False
@@ -148,6 +155,46 @@ class Updates:
         return newest
 
     @property
+    def newest_kernel(self) -> str:
+        """Of the installed ones."""
+        return oldest_first([one.release for one in self.kernels] or [self.next_kernel])[-1]
+
+    @property
+    def unpinned(self) -> "Updates":
+        """What it would report without its pin."""
+        if not self.kernel_pinned:
+            return self
+        return evolve(self, kernel_pinned=False, can_unpin=False, next_kernel=self.newest_kernel)
+
+    @property
+    def pin(self) -> Pin | None:
+        """None also for one that holds nothing back yet."""
+        if not (self.kernel_pinned and self.next_kernel):
+            return None
+        if not is_older(self.next_kernel, newer := self.unpinned.expected_kernel):
+            return None
+        drivers = {one.release: set(one.drivers) for one in self.kernels}
+        needed = drivers.get(self.next_kernel, set())
+        return Pin(
+            kernel=self.next_kernel,
+            newer=newer,
+            is_installed=newer in drivers,
+            can_unpin=self.can_unpin,
+            missing_drivers=tuple(sorted(needed - drivers.get(newer, needed))),
+        )
+
+    @property
+    def old_kernels(self) -> list[Kernel]:
+        """Those that provd removes."""
+        if self.is_unfinished or not self.next_kernel:
+            return []
+        kept = [self.next_kernel, self.previous_kernel]
+        if self.kernel_pinned and not self.can_unpin:
+            # The default of GRUB can be a position in its menu, which begins with the newest kernel.
+            kept += [one.release for one in self.kernels if is_older(self.next_kernel, one.release)]
+        return unneeded(self.kernels, self.kernel, kept)
+
+    @property
     def restart_expected(self) -> str:
         """Like `restart_due`, after the pending packages are installed."""
         names = ", ".join(self.restart_packages)
@@ -177,6 +224,15 @@ class UpdateReport:
         return last.hindered_for + min(abs(self.at - last.at), _LONGEST_STEP)
 
 
+@frozen
+class StopTask:
+    """A task of Proxmox VE that stops a guest. No later one has started it."""
+
+    vmid: int | None
+    """None: it stops all guests."""
+    upid: str
+
+
 @frozen(kw_only=True)
 class Running:
     """What works on a member. It must work again after an update or a restart. Each field needs a default."""
@@ -192,13 +248,17 @@ class Running:
     """The services that have failed, or do not run although they are enabled."""
     guests: tuple[int, ...] = ()
     """Those that run. Afterwards they may do that on any member."""
+    stops: tuple[StopTask, ...] = ()
     unread: tuple[str, ...] = ()
 
     def lost_in(self, later: "Running") -> list[str]:
+        stopped = {one.vmid for one in later.stops if one not in self.stops}
+        # A package that stops pve-guests.service also stops all guests with tasks.
+        on_purpose = stopped if None not in stopped else set()
         return [
             *(one for one in self.working if one not in later.working),
             *(one for one in self.services if one in later.down),
-            *(f"guest {vmid}" for vmid in self.guests if vmid not in later.guests),
+            *(f"guest {vmid}" for vmid in self.guests if vmid not in {*later.guests, *on_purpose}),
         ]
 
 

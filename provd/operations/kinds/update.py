@@ -9,7 +9,7 @@ from provd.operations.kinds.definition import Definition, Phase
 from provd.operations.steps import absence, ceph, guests, replication
 from provd.operations.steps.context import Services
 from provd.operations.steps.step import Step
-from provd.operations.steps.update import fencing, packages, reboot, restart, shutdown, verify
+from provd.operations.steps.update import fencing, old_kernels, packages, reboot, restart, shutdown, verify
 from provd.store.cluster import departures, safeguards, updates
 from provd.store.host_changes import Change
 
@@ -34,6 +34,7 @@ def _start(
         may_restart=options.may_restart,
         shut_down_guests=options.shut_down_guests,
         is_scheduled=options.is_scheduled,
+        unpin_kernel=options.unpin_kernel,
     )
     message = f"{operation.noun} started by {operation.started_by}"
     change.note(NewActivity(event=STARTED[operation.kind], message=message, host_id=host.id))
@@ -77,6 +78,7 @@ _RESTARTING = (
             _always_if_owed(shutdown.RETURN_TO_HA),
             _if_owed(guests.RETURN_GUESTS),
             _if_owed(ceph.WAIT_FOR_CEPH),
+            old_kernels.REMOVE_KERNELS,
         ],
     ),
 )

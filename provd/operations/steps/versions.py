@@ -229,7 +229,7 @@ async def _avoid_failed_kernel(context: Context, found: Updates) -> None:
         await drivers.pin(partial(_run, context), found.kernel)
         message = (
             f"kernel {found.next_kernel} did not work on {node}, so provd has pinned {found.kernel}. It gets "
-            "no newer one until you run `proxmox-boot-tool kernel unpin` and `proxmox-boot-tool refresh`"
+            f"no newer one until you run `provd host restart --unpin-kernel {context.node}`"
         )
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
 
@@ -248,7 +248,7 @@ async def _keep_drivers(context: Context, found: Updates) -> None:
     lacks = f"kernel {found.next_kernel} lacks the DKMS drivers {missing}"
     message = (
         f"{lacks}, so provd has pinned {found.kernel}. Install the headers of the new kernel, then run "
-        "`proxmox-boot-tool kernel unpin` and `proxmox-boot-tool refresh`"
+        f"`provd host restart --unpin-kernel {context.node}`"
     )
     await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
 

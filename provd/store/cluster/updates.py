@@ -16,6 +16,7 @@ class Progress:
     is_scheduled: bool = False
     may_restart: bool = False
     shut_down_guests: bool = False
+    unpin_kernel: bool = False
     logged_lines: int = 0
     """How many lines of apt's output are in the operation's log."""
     before_apt: Running | None = None
@@ -40,6 +41,8 @@ def report_of(db: Db, host_id: HostId) -> UpdateReport | None:
     if row is None:
         return None
     found, seconds = json.loads(row["report"]), row["hindered_seconds"]
+    if not isinstance(found, str):
+        found["previous_kernel"] = row["previous_kernel"]
     return UpdateReport(
         at=moment(row["asked_at"]),
         updates=found if isinstance(found, str) else structure(found, Updates),
@@ -52,7 +55,10 @@ def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
     found = report.updates if isinstance(report.updates, str) else asdict(report.updates)
     hindered = report.hindered_after(report_of(db, host_id))
     db.execute(
-        "INSERT OR REPLACE INTO pending_updates SELECT id, ?, ?, ? FROM hosts WHERE id = ?",
+        """INSERT INTO pending_updates (host_id, asked_at, report, hindered_seconds)
+           SELECT id, ?, ?, ? FROM hosts WHERE id = ?
+               ON CONFLICT (host_id) DO UPDATE SET asked_at = excluded.asked_at, report = excluded.report,
+                  hindered_seconds = excluded.hindered_seconds""",
         (
             timestamp(report.at),
             json.dumps(found),
@@ -60,6 +66,12 @@ def put_report(db: Db, host_id: HostId, report: UpdateReport) -> None:
             host_id,
         ),
     )
+    if isinstance(report.updates, Updates):
+        db.execute(
+            """UPDATE pending_updates SET previous_kernel = kernel, kernel = :kernel
+                WHERE host_id = :host AND kernel != :kernel""",
+            {"kernel": report.updates.kernel, "host": host_id},
+        )
 
 
 def outdated(db: Db) -> frozenset[str]:
@@ -94,10 +106,12 @@ def begin(
     may_restart: bool,
     shut_down_guests: bool = False,
     is_scheduled: bool = False,
+    unpin_kernel: bool = False,
 ) -> None:
     db.execute(
-        "INSERT INTO updates (operation_id, may_restart, shut_down_guests, is_scheduled) VALUES (?, ?, ?, ?)",
-        (operation_id, may_restart, shut_down_guests, is_scheduled),
+        "INSERT INTO updates (operation_id, may_restart, shut_down_guests, is_scheduled, unpin_kernel)"
+        " VALUES (?, ?, ?, ?, ?)",
+        (operation_id, may_restart, shut_down_guests, is_scheduled, unpin_kernel),
     )
 
 
@@ -109,6 +123,7 @@ def progress(db: Db, operation_id: OperationId) -> Progress:
         is_scheduled=bool(row["is_scheduled"]),
         may_restart=bool(row["may_restart"]),
         shut_down_guests=bool(row["shut_down_guests"]),
+        unpin_kernel=bool(row["unpin_kernel"]),
         logged_lines=row["logged_lines"],
         before_apt=_running(row["before_apt"]),
         before_restart=_running(row["before_restart"]),

@@ -27,9 +27,11 @@ def check_next_boot(name: str, found: NextBoot) -> list[Check]:
         checks.append(
             unknown("next boot", message, advice=f"Check that it can boot, and restart it by hand. {BY_HAND}")
         )
+    elif not found.has_menu:  # It does not block, because such a node could then never restart.
+        message = f"provd does not know the boot loader of {name}, so it is unknown which kernel starts."
+        advice = "Restart it only while you can reach its console: it may not return from a failed kernel."
+        checks.append(warning("next boot", message, f"provd has checked kernel {found.kernel}", advice))
     evidence = "it is a container" if found.is_container else f"kernel {found.kernel}"
-    if not found.has_menu:
-        evidence += ", by its pins and /boot: provd does not know its boot loader"
     return checks or [ok("next boot", f"{name} has what its next boot needs.", evidence)]
 
 

@@ -98,9 +98,9 @@ class NextBoot:
     unread: tuple[str, ...] = ()
 
 
-async def read_next_boot(run: Run) -> NextBoot:
-    """Raises `ClusterFailed`."""
-    return parse_next_boot(await run(shell(_READ)))
+async def read_next_boot(run: Run, kernel: str = "") -> NextBoot:
+    """`kernel` takes the place of the one that the boot loader would start. Raises `ClusterFailed`."""
+    return parse_next_boot(await run(shell(_READ, kernel)))
 
 
 def parse_next_boot(done: Completed) -> NextBoot:
@@ -112,6 +112,7 @@ def parse_next_boot(done: Completed) -> NextBoot:
     is_told = (
         why in ("once", "efi") or configured[0] == kernel or (why, configured[2]) == ("default", "newest")
     )
+    kernel = one_line("".join(found["instead"])) or kernel
     settings = _module_settings(found, arguments.split())
     return NextBoot(
         running=one_line("".join(found["running"])),

@@ -1,7 +1,8 @@
 # shellcheck shell=sh disable=SC2154
 # Prints what acts only at the next boot. It changes nothing, and needs loader.sh and drivers.sh.
 #
-# Each line begins with the name of a fact. `unread` names what could not be read.
+# Each line begins with the name of a fact. `unread` names what could not be read. $1 is empty, or the kernel that
+# takes the place of the one that the boot loader chooses.
 
 export LC_ALL=C
 say() { sed "s/^/$1 /"; }
@@ -21,6 +22,7 @@ added_modules() { grep -s '^updates/' "$r/usr/lib/modules/$1/modules.dep" | name
 # For each loaded module that the next kernel lacks: its name, where it is from, and its users. Then its devices.
 lost_modules() {
     [ -r "$r/proc/modules" ] || { echo "unread the loaded modules" && return; }
+    [ -r "$r/proc/mounts" ] || echo "unread the mounts"
     shadowed="$(added_modules "$running" | grep -vxF "$(added_modules "$kernel")")"
     { printf '%s\n' "$available" | grep -vxF "$shadowed" | say has && cat "$r/proc/modules"; } |
         awk '$1 == "has" { has[$2]; next } !($1 in has) { print $1, ($7 ~ /O/ ? "added" : "kernel"), $4 }' |
@@ -102,7 +104,7 @@ partition_state() {
         stat -c %s "$name" "EFI/proxmox/$kernel/$name" 2>/dev/null | grep -qx "$(stat -L -c %s "$r/boot/$name" 2>/dev/null)" ||
             { echo incomplete && return; }
     done
-    if [ "$(partition_choice | cut -d ' ' -f 1)" = "$kernel" ]; then echo sound; else echo outdated; fi
+    if [ "$(partition_choice | cut -d ' ' -f 1)" = "${choice%% *}" ]; then echo sound; else echo outdated; fi
 }
 
 partitions() {
@@ -210,8 +212,12 @@ names_of() { echo "$1 $(ip link show dev "$1" 2>/dev/null | awk '$1 == "altname"
 # The files of `pve-network-interface-pinning` rename cards at the next boot. Older files have had their effect.
 renamed_cards() {
     booted="$(awk '$1 == "btime" { print $2 }' "$r/proc/stat" 2>/dev/null)"
-    find "$r/etc/systemd/network" "$r/usr/local/lib/systemd/network" -name '*.link' -newermt "@${booted:-0}" 2>/dev/null |
+    for directory in "$r/etc/systemd/network" "$r/usr/local/lib/systemd/network"; do
+        # A directory that cannot be listed fails below like a file.
+        [ ! -e "$directory" ] || find "$directory" -name '*.link' -newermt "@${booted:-0}" 2>/dev/null || echo "$directory"
+    done |
         while read -r file; do
+            cat "$file" >/dev/null 2>&1 || { echo "unread ${file#"$r"}" && continue; }
             name="$(sed -n 's/^Name=//p' "$file")" mac="$(sed -n 's/^\(Permanent\)\{0,1\}MACAddress=//p' "$file" | head -n 1)"
             [ -n "${name:+$mac}" ] || continue
             for card in "$r"/sys/class/net/*/device; do
@@ -255,7 +261,7 @@ next_system() {
     lost_modules
     initrd
     module_settings
-    (connected_cards) | say card
+    (connected_cards "$kernel") | say card
 }
 
 running="$(running_kernel)" || exit
@@ -269,7 +275,8 @@ else
         [ ! -e "$r/boot/grub/grub.cfg" ] && [ ! -e "$r/boot/grub/grubenv" ] || boot_partitions >/dev/null ||
             echo "unread the boot menu"
     fi
-    kernel="${choice%% *}"
+    kernel="${1:-${choice%% *}}"
+    [ -z "$1" ] || echo "instead $1"
     printf 'choice %s\nconfigured %s\n' "$choice" "$(configured_choice)"
     case "$kernel" in '') echo "unread the kernel of the next boot" ;; -) ;; *) next_system ;; esac
     locked_volumes

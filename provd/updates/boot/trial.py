@@ -45,12 +45,14 @@ class Trial:
         return self.state is State.NONE and self.new_kernel not in ("", self.old_kernel)
 
 
-async def arm(run: Run, peers: Sequence[str]) -> Trial:
+async def arm(run: Run, peers: Sequence[str], unpin_for: str = "") -> Trial:
     """Prepare a restart. `peers` are the addresses of the other nodes. It ends an earlier trial.
 
-    Raises `ClusterFailed`.
+    The kernel `unpin_for` is tried in spite of a pin, and ends that if it passes. Raises `ClusterFailed`.
     """
-    return await _call(run, "arm", *filter(_is_address, peers), stdin=f'{SCRIPT}main "$@"\n'.encode())
+    return await _call(
+        run, "arm", unpin_for, *filter(_is_address, peers), stdin=f'{SCRIPT}main "$@"\n'.encode()
+    )
 
 
 async def read_trial(run: Run) -> Trial:

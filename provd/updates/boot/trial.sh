@@ -39,6 +39,8 @@ wait_for_cleanup() { while job_of proxmox-boot-cleanup.service | grep -qw runnin
 
 save_menus() { sync "$r"/etc/kernel/* "$r/etc/kernel" "$r/etc/default/grub.d" "$r/boot/grub/grub.cfg" "$r/boot/grub" 2>/dev/null || :; }
 
+unpin() { proxmox-boot-tool kernel unpin >&2 </dev/null && refresh_partitions; }
+
 # Each boot starts the old kernel from now on.
 choose_old() {
     rm -f "$r/etc/kernel/next-boot-pin"
@@ -96,7 +98,7 @@ release() {
         if [ -n "$once" ]; then
             pin_kernel "$once" --next-boot
         else
-            proxmox-boot-tool kernel unpin >&2 </dev/null && refresh_partitions
+            unpin
         fi || return
     fi
     save_menus
@@ -112,6 +114,7 @@ disarm() {
 
 pass() {
     put state passing
+    [ -z "$(get unpin-for)" ] || put owner-pin ''
     release || fail "could not remove the pin of the kernel $(get old)"
     ! grep -qsw "$panic" "$r/proc/cmdline" || ! grep -qsx "${panic#*=}" "$r/proc/sys/kernel/panic" ||
         echo 0 >"$r/proc/sys/kernel/panic"
@@ -236,16 +239,19 @@ END
         ln -sfn "../$unit" "$units/sysinit.target.wants/$unit" && sync "$units/$unit" "$units" "$units/sysinit.target.wants"
 }
 
-# Its input is this script.
+# Its input is this script. $1 is empty, or the kernel that ends the pin if it passes. The others are addresses.
 arm() {
-    script="$(cat)"
+    script="$(cat)" unpin_for="$1"
+    shift
     finish
-    old="$(running_kernel)" new="$(next_kernel)"
+    old="$(running_kernel)" new="${unpin_for:-$(next_kernel)}"
+    [ "${unpin_for:-none}" != "$old" ] || { unpin && save_menus; } || fail "could not remove the pin"
     [ -n "$new" ] && [ "$new" != "$old" ] && [ -e "$r/boot/vmlinuz-$old" ] && has proxmox-boot-tool || return 0
     mkdir -p "$d" || exit
     put script "$script"
     put old "$old"
     put new "$new"
+    put unpin-for "$unpin_for"
     put owner-entry "$(has bootctl && efi_variable LoaderEntryOneShot)"
     put owner-pin "$(first_line "$r/etc/kernel/proxmox-boot-pin")"
     put owner-once "$(first_line "$r/etc/kernel/next-boot-pin")"

@@ -6,10 +6,12 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, g
 
 from provd.domain.checks import CheckView, Result, checks_view
+from provd.domain.cluster.kernels import Pin
 from provd.domain.cluster.updates import Outlook, Updates
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation
 from provd.domain.text.wording import capitalized, listed
+from provd.health.kernels import of_pin
 from provd.operations.renew_cluster import Request
 from provd.operations.start_update import (
     ClusterRestartRequest,
@@ -20,6 +22,7 @@ from provd.operations.start_update import (
 )
 from provd.preflight.preflight import PreflightReport
 from provd.store.cluster import maintenance
+from provd.store.cluster.updates import failed_kernels
 from provd.web.cluster.renewal import RenewalStatus, renewal_view
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import Accepted, endpoint
@@ -37,6 +40,17 @@ class PackageView(TypedDict):
     """null: it is removed."""
 
 
+class PinView(TypedDict):
+    kernel: str
+    holds_back: str
+    """The newest kernel that is installed or pending."""
+    can_try: bool
+    """A restart with `unpin_kernel` tries that kernel."""
+    message: str
+    advice: str
+    command: str
+
+
 class PendingView(TypedDict):
     host_id: HostId
     hostname: str
@@ -48,6 +62,10 @@ class PendingView(TypedDict):
     problem: str | None
     """Why the packages are unknown, or may be out of date."""
     kernel: str | None
+    pin: PinView | None
+    """null: provd knows of none that holds a kernel back."""
+    old_kernels: Sequence[str]
+    """The next update or restart removes them."""
     restart_due: bool | None
     restart_reason: str | None
     restart_expected: bool
@@ -208,11 +226,11 @@ def check_view(parts: Parts, report: PreflightReport, kind: Kind) -> MemberCheck
         "message": report.message,
         "checks": checks_view(report.checks),
         "pending": pending,
-        "outlook": _outlook_view(report.outlook, installs) if has_outlook else None,
+        "outlook": _outlook_view(report.outlook, installs, pending["old_kernels"]) if has_outlook else None,
     }
 
 
-def _outlook_view(outlook: Outlook, installs: str) -> OutlookView:
+def _outlook_view(outlook: Outlook, installs: str, old_kernels: Sequence[str] = ()) -> OutlookView:
     interrupted = [
         f"{what}: {listed([one.label for one in guests], 10)}"
         for what, guests in (
@@ -224,6 +242,8 @@ def _outlook_view(outlook: Outlook, installs: str) -> OutlookView:
     restart = ["It restarts", *(interrupted or ["No guest is interrupted"])]
     otherwise = "It restarts only if a package requests that" if outlook.may_restart else "No restart"
     sentences = [installs, *(restart if outlook.restarts else [otherwise])]
+    if old_kernels:
+        sentences.append(f"Old kernels are removed: {listed(old_kernels)}")
     return {
         "summary": " ".join(f"{one}." for one in sentences if one),
         "restarts": outlook.restarts,
@@ -253,6 +273,8 @@ def pending_view(parts: Parts, host: Host) -> PendingView:
         "packages": None,
         "problem": None,
         "kernel": None,
+        "pin": None,
+        "old_kernels": [],
         "restart_due": None,
         "restart_reason": None,
         "restart_expected": False,
@@ -269,8 +291,22 @@ def pending_view(parts: Parts, host: Host) -> PendingView:
         ]
     view["summary"], view["problem"], view["kernel"] = _summary(found), _problem(found), found.kernel
     view["restart_due"], view["restart_expected"] = bool(found.restart_due), bool(found.restart_expected)
+    view["pin"] = _pin_view(parts, host, pin) if (pin := found.pin) else None
+    view["old_kernels"] = [one.release for one in found.old_kernels]
     view["restart_reason"] = f"{capitalized(found.restart_due)}." if found.restart_due else None
     return view
+
+
+def _pin_view(parts: Parts, host: Host, pin: Pin) -> PinView:
+    concern = of_pin(host, pin, parts.store.read_cached(failed_kernels))
+    return {
+        "kernel": pin.kernel,
+        "holds_back": pin.newer,
+        "can_try": pin.can_unpin and pin.is_installed,
+        "message": concern.message,
+        "advice": concern.action.advice,
+        "command": concern.action.command,
+    }
 
 
 def _summary(found: Updates) -> str:
@@ -278,6 +314,8 @@ def _summary(found: Updates) -> str:
         return "1 update" if count == 1 else f"{count} updates"
     if found.count is None:
         return "Unknown"
+    if found.pin is not None:
+        return "Kernel held back"
     return f"{found.held_back} held back" if found.held_back else "Up to date"
 
 

@@ -16,6 +16,7 @@ from provd.domain.text.wording import counted
 from provd.health import concerns
 from provd.health.concerns import CHECK_PROVD, Action, Concern, Finding, Unseen, on_page
 from provd.health.duties import of_duties, of_operations
+from provd.health.kernels import of_kernels
 from provd.store import hosts, operations
 from provd.store.cluster import guest_tasks
 from provd.store.database import now
@@ -131,6 +132,7 @@ def _conditions(parts: Parts) -> list[Finding]:
         *([concerns.outdated(unsaved)] if unsaved is not None else []),
         *concerns.of_nodes(parts.node_watch.reports().values()),
         *_of_hosts(parts),
+        *parts.store.read_cached(of_kernels),
         *of_operations(parts.store.read_cached(operations.active), parts.node_watch.reports(), now()),
         *_of_own_data(parts),
         *_of_provd(parts),

@@ -6,7 +6,7 @@ import pytest
 
 from bmc.emulators import open_redfish
 from deploy.lab.cluster.state import Guest, HaResource
-from deploy.lab.machine.kernels import FIRST_KERNEL, Defect, break_kernel, use_systemd_boot
+from deploy.lab.machine.kernels import FIRST_KERNEL, Defect, break_kernel, install_kernel, use_systemd_boot
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, OFFER, TOOLS, offer_updates, running_kernel
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
@@ -71,6 +71,16 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
         assert [one["result"] for one in checks if one["message"] == refusal] == ["warning"]
         assert refusal in await world.messages(await run(world, update))
         assert running_kernel(three.root) == NEW_KERNEL
+
+        # The pin stays visible until a newer kernel has passed. The failed one is then among the old ones.
+        path = f"/api/hosts/{hosts[0]['id']}"
+        assert "did not work on pve2" in (await world.call("GET", f"{path}/updates"))["pin"]["message"]
+        for release in (newer := ["6.17.9-1-pve", "6.17.13-1-pve"]):
+            install_kernel(two.root, release)
+        await run(world, f"{path}/restart", SHUT_DOWN | {"unpin_kernel": True})
+        pending = await world.call("GET", f"{path}/updates")
+        assert (pending["summary"], pending["kernel"], pending["pin"]) == ("Up to date", newer[-1], None)
+        assert {one.name for one in two.root.glob("usr/lib/modules/*")} == {FIRST_KERNEL, *newer}
 
 
 @pytest.mark.parametrize("has_one_time_entry", [True, False])

@@ -22,8 +22,10 @@ iface vmbr0 inet static
 """
 
 
-async def results(node, says=""):
-    checks = check_next_boot("pve1", await read_next_boot(node.run))
+async def results(node, says="", *, kernel="", has_menu=True):
+    if has_menu and not (node.root / "boot/grub").exists():
+        kernels.use_grub(node.root)
+    checks = check_next_boot("pve1", await read_next_boot(node.run, kernel))
     assert says in " ".join(check.message for check in checks)
     assert all(check.advice for check in checks if check.result != "ok")
     return {check.name: check.result for check in checks}
@@ -88,7 +90,7 @@ async def test_a_dkms_module_is_lost_only_with_the_new_kernel(node):
     node.put("proc/modules", "r8125 294912 0 - Live 0x0 (OE)\n")
     node.put(f"usr/lib/modules/{OLD}/updates/dkms/r8125.ko", "")
     assert await results(node, "r8125") == {"modules": "blocked"}
-    node.put("etc/kernel/proxmox-boot-pin", f"{OLD}\n")
+    await node.run(f"proxmox-boot-tool kernel pin {OLD}")
     assert await results(node) == FINE
 
 
@@ -143,7 +145,8 @@ async def test_a_setting_must_not_take_the_driver_of_a_connected_card(node, text
         ({f"boot/initrd.img-{NEW}": ""}, {"kernel files": "blocked"}),
         ({"boot/grub/grub.cfg": ""}, {"next boot": "unknown"}),
         ({"boot/grub/grubenv": ""}, {"next boot": "unknown"}),
-        ({"etc/kernel/proxmox-boot-pin": "6.8.12-9-pve"}, {"kernel files": "blocked"}),
+        ({"etc/kernel/proxmox-boot-pin": "6.8.12-9-pve"}, {"boot loader": "warning"}),
+        ({"etc/systemd/network/50-nic0.link/unreadable": ""}, {"next boot": "unknown"}),
         ({f"{MODULES}/modules.builtin": ""}, {"modules": "blocked"}),
         ({"etc/crypttab": "cryptroot UUID=1 none luks,initramfs"}, {"passphrase": "blocked"}),
         ({"etc/crypttab": "data UUID=1"}, {"passphrase": "blocked"}),
@@ -277,3 +280,18 @@ async def test_routes_that_cannot_be_read_are_unknown(node):
     node.put("etc/network/interfaces", INTERFACES)
     node.program("ip", '[ "$2" != route ]')
     assert (await read_next_boot(node.run)).unread == ("the routes",)
+
+
+async def test_an_unknown_boot_loader_is_never_fine(node):
+    assert await results(node, "it is unknown", has_menu=False) == {"next boot": "warning"}
+    node.put("etc/kernel/proxmox-boot-pin", "6.8.12-9-pve")
+    assert (await results(node, has_menu=False))["kernel files"] == "blocked"
+
+
+async def test_the_kernel_behind_a_pin_is_checked_before_its_trial(node):
+    node.put("etc/kernel/proxmox-boot-pin", f"{OLD}\n")
+    kernels.use_systemd_boot(node.root)
+    assert await results(node, kernel=NEW) == FINE
+    plug_in(node, "r8125")
+    node.program("modprobe", f'case "$*" in *{NEW}*) ;; *pci:*) echo r8125;; esac')
+    assert await results(node, NEW, kernel=NEW) == {"modules": "blocked", "network driver": "blocked"}

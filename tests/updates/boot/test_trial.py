@@ -239,3 +239,20 @@ async def test_a_simulated_member_comes_back_from_a_bad_kernel(tmp_path, defect)
             await lab.up("pve1")
         await eventually(lambda: packages.running_kernel(member.root) == OLD)
         assert (await read_trial(run)).state is State.FELL_BACK
+
+
+@both_loaders
+async def test_a_pin_ends_only_when_the_kernel_behind_it_has_passed(node, one_shot):
+    node.put(PIN, f"{OLD}\n")
+    (kernels.use_systemd_boot if one_shot else kernels.use_grub)(node.root)
+    for networks, expected in (([], (OLD, True)), ([False, True], (OLD, True)), ([True], (NEW, False))):
+        assert (await arm(node.run, PEERS, NEW)).state is State.ARMED
+        assert [await boot(node, network=one) for one in networks] == [NEW, OLD][: len(networks)]
+        await end(node.run)
+        assert (await choice(node), leftovers(node)) == (expected, [])
+
+
+async def test_the_running_kernel_needs_no_trial_to_end_a_pin(node):
+    await boot(node, watch=False)
+    node.put(PIN, f"{OLD}\n")
+    assert ((await arm(node.run, PEERS, NEW)).state, await choice(node)) == (State.NONE, (NEW, False))

@@ -69,7 +69,9 @@ async def _arm(context: Context) -> None:
     cluster = await context.services.admin.cluster(None, avoid=context.witness)
     others = cluster.without_node(context.node).nodes
     peers = [str(address) for one in others for address in (one.address, *one.links.values()) if address]
-    found = await trial.arm(partial(context.ask, seconds=SLOW_SECONDS), list(dict.fromkeys(peers)))
+    progress, ask = context.update_progress, partial(context.ask, seconds=SLOW_SECONDS)
+    unpin_for = progress.next_kernel if progress.unpin_kernel else ""
+    found = await trial.arm(ask, list(dict.fromkeys(peers)), unpin_for)
     if found.is_unprotected:
         message = f"if kernel {found.new_kernel} fails, it cannot return to {found.old_kernel} by itself"
         await context.report(Event.UPDATE_NOTE, message, Level.WARNING)
@@ -196,7 +198,7 @@ async def _check_kernel(context: Context) -> str:
     found, now = await trial.read_trial(ask), await packages.read_updates(context, refresh=False)
     if now.kernel == progress.old_kernel:
         journal = f" Its journal says: {' '.join(found.journal)}" if found.journal else ""
-        pinned = ", which stays pinned until you run `proxmox-boot-tool kernel unpin`" * now.kernel_pinned
+        pinned = f", which stays pinned until `provd host restart --unpin-kernel {node}`" * now.kernel_pinned
         message = (
             f"kernel {progress.next_kernel} did not work, so {node} has returned to {now.kernel}{pinned}."
         )

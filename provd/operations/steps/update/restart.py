@@ -28,7 +28,8 @@ async def _checks(context: Context, found: Updates) -> Sequence[Check]:
         restart_guests=departure.guests is Guests.RESTART,
         shut_down_guests=context.update_progress.shut_down_guests,
     )
-    return (await context.services.member_checks.restart_now(context.host_id, found, choice)).checks
+    checks, unpin = context.services.member_checks, context.update_progress.unpin_kernel
+    return (await checks.restart_now(context.host_id, found, choice, unpin=unpin)).checks
 
 
 def _emptying(context: Context) -> list[Step]:
@@ -55,7 +56,8 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
     found = await packages.read_updates(context, refresh=False)
     cancelled = context.fleet.store.read(lambda db: renewals.unverified(db, context.host_id))
     await _take_over_installation(context, cancelled)
-    if not found.restart_due and await _take_over_restart(context, cancelled):
+    is_wanted = found.restart_due or context.update_progress.unpin_kernel
+    if not is_wanted and await _take_over_restart(context, cancelled):
         return "the cancelled attempt has restarted it"
     if not found.restart_due and not anyway:
         return "none is needed"
@@ -73,6 +75,8 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
             else f"the updates are installed, but {node} cannot restart"
         )
         raise context.incomplete(Event.UPDATE_NOTE, f"{done}. {reasons}")
+    if context.update_progress.unpin_kernel:
+        found = found.unpinned
     await context.fleet.change(
         lambda change: updates.set_next_kernel(change.db, context.operation.id, found.next_kernel)
     )

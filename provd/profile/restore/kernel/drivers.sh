@@ -57,9 +57,9 @@ build_drivers() {
 }
 
 # A line for each card with a link: its name, its PCI ID, the modules that the next kernel has for it, and those
-# that an `alias` names in their place although they do not exist.
+# that an `alias` names in their place although they do not exist. $1 can name another kernel.
 connected_cards() {
-    kernel=
+    kernel="${1:-}"
     for device in "$r"/sys/class/net/*/device; do
         card="${device%/device}"
         [ -e "$device/driver/module" ] || continue
