@@ -76,6 +76,9 @@ def _node_row(node: Json) -> tuple[str, ...]:
 def pending_words(node: Json) -> str:
     pending = node["pending_updates"]
     updates = "unknown" if pending is None else str(pending or "none")
+    if node.get("support_ended") or node.get("updates_obstacle"):
+        problem = "support ended" if node.get("support_ended") else "failing"
+        updates = f"{pending}, {problem}" if pending else problem
     if node.get("pinned_kernel"):
         updates += ", kernel pinned"
     if node.get("restart_due") or (node["needs_restart"] and not pending):

@@ -35,6 +35,46 @@ class Status(StrEnum):
     WELL = "well"
 
 
+class Vote(StrEnum):
+    """Of the QDevice, for one node."""
+
+    CAST = "cast"
+    WITHHELD = "withheld"
+    """The node has no contact with its server, or the server votes for other nodes."""
+    STOPPED = "stopped"
+    """corosync-qdevice does not run on the node."""
+    UNKNOWN = "unknown"
+    """corosync does not answer."""
+
+
+@frozen(kw_only=True)
+class QDevice:
+    """The one that corosync.conf names."""
+
+    vote: Vote
+    votes: int = 1
+    server: str = ""
+
+
+@frozen(kw_only=True)
+class UnbootableDisk:
+    name: str
+    partition: str = ""
+    """One that can become its boot partition without a loss of data. Empty: it has none."""
+    is_blank: bool = False
+    """That partition has no file system."""
+
+
+@frozen(kw_only=True)
+class BootGap:
+    """The root file system survives the loss of all disks that can boot it."""
+
+    bootable: tuple[str, ...]
+    needed: int
+    others: tuple[UnbootableDisk, ...]
+    uses_grub: bool
+
+
 @frozen(kw_only=True)
 class Reading:
     """What provd last saw of a node. It is stored as JSON, so each field needs a default."""
@@ -56,6 +96,22 @@ class Reading:
     """When they were read last."""
     pools_error: str = ""
     """Why the last two attempts to read them have failed."""
+    has_pools: bool = False
+    boot_gap: BootGap | None = None
+    qdevice: QDevice | None = None
+    """It is read together with the pools."""
+    release: str = ""
+    """Of Proxmox VE."""
+
+
+def lost_votes(readings: Mapping[str, Reading]) -> dict[str, QDevice]:
+    """By the online nodes that lack the vote of the QDevice."""
+    return {
+        name: one.qdevice
+        for name, one in readings.items()
+        if one.contact is Contact.ONLINE and not one.pools_error
+        if one.qdevice is not None and one.qdevice.vote in (Vote.WITHHELD, Vote.STOPPED)
+    }
 
 
 _WORK: Mapping[Kind, tuple[Status, str]] = {
@@ -129,5 +185,6 @@ def health_of(node: NodeState) -> Health:
     if reading.pools_error:
         message = f"{name} is online, but provd cannot read its pools: {reading.pools_error}."
         return Health(status=Status.UNKNOWN, message=message, is_trouble=True)
-    unread = " provd has not read its pools." if reading.pools_at is None else ""
-    return Health(status=Status.WELL, message=f"{name} is online.{unread}")
+    if reading.pools_at is None:
+        return Health(status=Status.UNKNOWN, message=f"{name} is online, but provd has not read its pools.")
+    return Health(status=Status.WELL, message=f"{name} is online.")

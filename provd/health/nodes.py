@@ -6,14 +6,15 @@ from datetime import datetime
 from attrs import frozen
 
 from provd.absence.away import Away
-from provd.domain.cluster.updates import Updates
+from provd.domain.cluster.support import Support, ended_support
+from provd.domain.cluster.updates import UpdateReport, Updates
 from provd.domain.health import Contact, Health, NodeState, Reading, health_of
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Kind
 from provd.store import hosts, operations
 from provd.store.cluster import node_readings, snapshots, updates
-from provd.store.database import Db
+from provd.store.database import Db, now
 
 _FOR_A_NODE_THAT_IS_OFF = (Kind.REPLACE, Kind.DECOMMISSION, Kind.WIPE)
 
@@ -27,6 +28,8 @@ class NodeReport:
     health: Health
     pending_updates: int | None = None
     """None: unknown."""
+    updates: UpdateReport | None = None
+    ended_support: Support | None = None
     needs_restart: bool = False
     """Now, or after those updates."""
     pinned_kernel: str | None = None
@@ -74,8 +77,9 @@ def reports(db: Db, unsaved: Mapping[str, Reading] | None = None) -> Mapping[str
 
 def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
     name, health = state.name, health_of(state)
+    ended = ended_support(state.reading.release, now())
     if host is None:
-        return NodeReport(name=name, host=None, reading=state.reading, health=health)
+        return NodeReport(name=name, host=None, reading=state.reading, health=health, ended_support=ended)
     last = updates.report_of(db, host.id)
     pending = last.updates if last is not None and isinstance(last.updates, Updates) else None
     readable = [at for at, one in snapshots.dated_history(db, host.id) if not one.damaged]
@@ -85,6 +89,8 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
         reading=state.reading,
         health=health,
         pending_updates=pending.count if pending is not None else None,
+        updates=last,
+        ended_support=ended,
         needs_restart=pending is not None and bool(pending.restart_expected),
         pinned_kernel=pending.next_kernel if pending is not None and pending.pin else None,
         saved_at=max(readable, default=None),

@@ -2,29 +2,22 @@
 
 from importlib.resources import files
 
-import trio
-
-from provd.cluster.changes import ClusterAdmin
 from provd.cluster.ssh.shell import shell
-from provd.domain.errors import ClusterFailed, SshFailed
+from provd.cluster.status.roles import FUNCTIONS
+from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.ssh import Completed
 
-READ_SECONDS = 30.0
-COMMAND = shell(files(__package__).joinpath("pools.sh").read_text())
+COMMAND = shell(
+    FUNCTIONS + "".join((files(__package__) / one).read_text() for one in ("qdevice.sh", "pools.sh"))
+)
+"""It also prints the vote of the QDevice, which saves a login."""
 
 _NOUNS = {"zfs": "the ZFS pool", "md": "the RAID", "btrfs": "the btrfs file system"}
 
 
-async def read_degraded(admin: ClusterAdmin, node: str) -> tuple[str, ...] | str:
-    """Returns the reason if they cannot be read."""
-    with trio.move_on_after(READ_SECONDS):
-        try:
-            async with admin.open_node(node) as session:
-                return parse_degraded(await session.run(COMMAND))
-        except (ClusterFailed, SshFailed) as exc:
-            return str(exc)
-    return f"no response within {READ_SECONDS:.0f} s"
+def has_any(done: Completed) -> bool:
+    return "pool" in done.stdout.splitlines()
 
 
 def parse_degraded(done: Completed) -> tuple[str, ...]:

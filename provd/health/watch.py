@@ -17,13 +17,13 @@ from provd.cluster.status.monitor import ClusterMonitor
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.duties import Duty
 from provd.domain.errors import ClusterFailed, SshFailed, StoreError
-from provd.domain.health import Contact, Health, Reading, Status, health_of
+from provd.domain.health import Contact, Health, Reading, Status, health_of, lost_votes
 from provd.domain.hosts import Host
 from provd.domain.text.wording import duration
 from provd.health import nodes
 from provd.health.concerns import REPLACE_DISK, lacks_only_quorum, way_back
 from provd.health.contact import Poll, poll
-from provd.health.pools import read_degraded
+from provd.health.visits import NodeVisits, Update
 from provd.store import operations
 from provd.store.cluster import accounts, members, node_readings
 from provd.store.cluster.members import RememberedMember
@@ -34,8 +34,6 @@ SOON, EVERY = 3.0, 20.0
 """Seconds until the first look, and between two. A look takes up to 20 s, and a notification needs two."""
 GRACE = timedelta(seconds=15)
 """A restart of corosync or pveproxy takes less."""
-POOLS_SOON, POOLS_EVERY = 60.0, 600.0
-AT_ONCE = 4
 
 WATCH = Duty(
     name="watch",
@@ -59,13 +57,18 @@ class NodeWatch:
     monitor: ClusterMonitor
     _looking: trio.Lock = field(init=False, factory=trio.Lock)
     _last_status: ClusterStatus | None = field(init=False, default=None)
-    _pool_failures: set[str] = field(init=False, factory=set)
-    """The nodes whose pools could not be read last time."""
+    visits: NodeVisits = field(init=False)
     unsaved: str | None = field(init=False, default=None)
     """Why the last look could not be saved, if it could not. The stored health is outdated then."""
     _in_memory: Mapping[str, Reading] | None = field(init=False, default=None)
     """The readings that could not be saved."""
     _recording: trio.Lock = field(init=False, factory=trio.Lock)
+
+    def __attrs_post_init__(self) -> None:
+        self.visits = NodeVisits(self.fleet, self.admin, self._current, self._update, self.monitor.hurry)
+
+    def _current(self) -> Mapping[str, Reading]:
+        return self._in_memory or self.fleet.store.read_cached(node_readings.everyone)
 
     def reports(self) -> Mapping[str, nodes.NodeReport]:
         """They are current also while the database cannot be written."""
@@ -111,6 +114,7 @@ class NodeWatch:
             active = self._active()
             if await self.look(is_routine=True):
                 self.monitor.hurry()
+            await self._keep_releases()
             await self.fleet.duties.report(WATCH)
             with trio.move_on_after(EVERY):
                 while True:
@@ -120,18 +124,16 @@ class NodeWatch:
                     active = still
                     await changed.wait()
 
-    async def serve_pools(self) -> None:
-        await trio.sleep(POOLS_SOON)
-        while True:
-            await self.read_pools()
-            await trio.sleep(POOLS_EVERY)
-
     async def check_everything(self) -> None:
         """For an operator who asks: the cluster, SSH, the nodes and their pools."""
+        lost = lost_votes(self._current())
         async with trio.open_nursery() as nursery:
             nursery.start_soon(partial(self.monitor.look, check_ssh=True))
             await self.look()
-            await self.read_pools()
+            await self.visits.read_all()
+        if lost != lost_votes(self._current()):
+            await self.monitor.look()
+        await self._keep_releases()
 
     def _active(self) -> set[int]:
         return {one.id for one in self.fleet.store.read_cached(operations.active)}
@@ -183,24 +185,15 @@ class NodeWatch:
             await self.fleet.change(write)
         return fingerprint != member.fingerprint
 
-    async def read_pools(self) -> None:
-        """Of the online nodes on which no operation runs."""
-        limit = trio.CapacityLimiter(AT_ONCE)
+    async def _update(self, name: str, update: Update) -> None:
+        await self._record(partial(_after_update, name=name, update=update))
 
-        async def read(name: str) -> None:
-            async with limit:
-                found = await read_degraded(self.admin, name)
-            is_first_failure = isinstance(found, str) and name not in self._pool_failures
-            (self._pool_failures.add if isinstance(found, str) else self._pool_failures.discard)(name)
-            if not is_first_failure:
-                await self._record(partial(_after_pools, name=name, found=found, at=now()))
-
-        if self.admin.key is not None:
-            states = self.fleet.store.read(lambda db: nodes.states(db, node_readings.everyone(db)))
-            async with trio.open_nursery() as nursery:
-                for name, (state, _) in states.items():
-                    if state.reading.contact is Contact.ONLINE and state.operation is None:
-                        nursery.start_soon(read, name)
+    async def _keep_releases(self) -> None:
+        """A survey lacks those of offline nodes, and does not outlast a restart."""
+        survey = self.monitor.last.survey if self.monitor.last is not None else None
+        for name, release in survey.releases.items() if survey is not None else ():
+            if (old := self._current().get(name.lower())) is not None and old.release != release:
+                await self._update(name.lower(), partial(evolve, release=release))
 
 
 def _write(change: Change, readings: Mapping[str, Reading], notes: list[NewActivity]) -> list[NewActivity]:
@@ -279,17 +272,25 @@ def _is_news(reading: Reading, status: Status, at: datetime) -> bool:
     return not is_told and abs(at - (reading.away_since or at)) >= GRACE
 
 
-def _after_pools(
-    db: Db, before: Mapping[str, Reading], *, name: str, found: tuple[str, ...] | str, at: datetime
+def _after_update(
+    db: Db, before: Mapping[str, Reading], *, name: str, update: Update
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
-    readings = dict(before)
-    if (known := nodes.states(db, readings).get(name)) is None:
-        return readings, []
-    old, host = known[0].reading, known[1]
-    if isinstance(found, str):
-        return readings | {name: evolve(old, pools_error=found)}, []
-    readings[name] = evolve(old, degraded=found, pools_at=at, pools_error="")
-    return readings, [_activity(name, host, one) for one in _pool_notes(name, old.degraded, found)]
+    if (known := nodes.states(db, before).get(name)) is None:
+        return dict(before), []
+    old, new = before[name], update(before[name])
+    notes = list(_pool_notes(name, old.degraded, new.degraded))
+    if shown := _shown_change(name, old, new):
+        notes.append((Event.NODE_SEEN, Level.INFO, shown))
+    return {**before, name: new}, [_activity(name, known[1], one) for one in notes]
+
+
+def _shown_change(name: str, old: Reading, new: Reading) -> str:
+    """Open pages follow the activity."""
+    if old.pools_at is None and new.pools_at is not None:
+        return f"provd has read the pools of {name}."
+    if old.qdevice != new.qdevice:
+        return f"The vote of the QDevice has changed on {name}."
+    return f"The boot disks of {name} have changed." if old.boot_gap != new.boot_gap else ""
 
 
 def _pool_notes(name: str, before: Collection[str], found: Collection[str]) -> Iterator[Note]:

@@ -13,6 +13,7 @@ import attrs
 
 from provd.config.server_types import ServerType
 from provd.domain.activity import Activity, Level
+from provd.domain.cluster.updates import Obstacle
 from provd.domain.health import Contact, Status
 from provd.domain.hosts import Host, HostId, HostOptions, OperationId, Sighting
 from provd.domain.installation.products import Product
@@ -56,6 +57,10 @@ class NodeHealthView(TypedDict):
     pools_checked_at: Time | None
     pending_updates: int | None
     """null: unknown."""
+    updates_obstacle: Obstacle | None
+    """Why it could not get all updates when it was asked last."""
+    support_ended: str | None
+    """The last day of the support of its release, like `2026-08-31`, once that has passed."""
     needs_restart: bool
     """Now, or after those updates."""
     pinned_kernel: str | None
@@ -182,6 +187,8 @@ def health_view(report: NodeReport) -> NodeHealthView:
         "degraded": reading.degraded,
         "pools_checked_at": rfc3339(reading.pools_at) if reading.pools_at else None,
         "pending_updates": report.pending_updates,
+        "updates_obstacle": report.updates.obstacle if report.updates else None,
+        "support_ended": report.ended_support.last_day.isoformat() if report.ended_support else None,
         "needs_restart": report.needs_restart,
         "pinned_kernel": report.pinned_kernel,
         "settings_saved_at": rfc3339(report.saved_at) if report.saved_at else None,

@@ -186,7 +186,8 @@ def group(host: View) -> str:
         return "waiting"
     if status is Status.MAINTENANCE or host["attention"] == "maintenance":
         return "maintenance"
-    return str(host["state"]) if host["state"] in SETTLED and status is Status.WELL else "working"
+    is_idle = status is Status.WELL or (status is Status.UNKNOWN and node is not None and node["online"])
+    return str(host["state"]) if host["state"] in SETTLED and is_idle else "working"
 
 
 def place(step: State, state: State) -> str:

@@ -8,6 +8,8 @@ from provd.cluster.leave.commands import expected_command, stop_corosync_command
 from provd.cluster.status.fencing import Fencing, read_fencing
 from provd.cluster.status.survey import survey
 from provd.domain.errors import ClusterFailed
+from provd.health import pools
+from provd.health.qdevice import parse_qdevice
 from provd.operations.steps.update.fencing import ARM, DISARM
 
 HA_IDLE_SECONDS = 20 * 60
@@ -29,6 +31,7 @@ async def until_spare(pve, spare):
 async def test_three_nodes_can_spare_one_vote(pve, each_release):
     found, cluster = await votes(pve.nodes[1]), (await survey(pve.api)).cluster
     assert (found.spare, found.qdevice) == (1, False)
+    assert parse_qdevice(await pve.nodes[1].run(pools.COMMAND)) is None
     assert (cluster.quorate, cluster.spare_votes(), cluster.offline) == (True, 1, ())
 
 

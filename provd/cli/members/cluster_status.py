@@ -110,7 +110,7 @@ def _print_status(found: Json) -> None:
         click.echo()
         header = ("node", "health", "release", "guests", "updates", "settings saved")
         print_table(header, map(_row, nodes), none="")
-    explained = {one["name"] for one in found["problems"]} & {"quorum"}
+    explained = {one["name"].lower() for one in found["problems"]} & {"quorum", "qdevice", "support"}
     attention = [_as_check(one) for one in found["attention"] if one["name"] not in explained]
     if checks := [*attention, *found["problems"]]:
         click.echo()

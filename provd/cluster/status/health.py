@@ -9,7 +9,10 @@ from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import FIELDS, Cluster, Node, Survey
 from provd.domain.cluster.quorum import WITHOUT_QDEVICE
+from provd.domain.cluster.support import ended_support
 from provd.domain.errors import HostKeyMismatch, SshFailed
+from provd.domain.health import QDevice, Vote
+from provd.domain.text.wording import listed
 from provd.system.ssh import AuthRefused
 
 EXPIRES_SOON = timedelta(days=28)
@@ -32,16 +35,29 @@ class Access:
 
 
 def judge(
-    section: ProxmoxSection, access: Access, survey: Survey | None, failure: str, now: datetime
+    section: ProxmoxSection,
+    access: Access,
+    survey: Survey | None,
+    failure: str,
+    now: datetime,
+    lost: Mapping[str, QDevice] | None = None,
 ) -> list[Check]:
-    """`failure` says why there is no survey; empty if provd has no credentials for one."""
+    """`failure` says why there is no survey; empty if provd has no credentials for one.
+
+    `lost` has the nodes that lack the vote of the QDevice.
+    """
     if section.existing_node is None:
         return [ok("cluster", "Not used: no cluster is connected.")]
-    return [*judge_access(access), *judge_cluster(section, access, survey, failure, now)]
+    return [*judge_access(access), *judge_cluster(section, access, survey, failure, now, lost or {})]
 
 
 def judge_cluster(
-    section: ProxmoxSection, access: Access, survey: Survey | None, failure: str, now: datetime
+    section: ProxmoxSection,
+    access: Access,
+    survey: Survey | None,
+    failure: str,
+    now: datetime,
+    lost: Mapping[str, QDevice],
 ) -> Iterator[Check]:
     if survey is None:
         if failure:
@@ -65,8 +81,9 @@ def judge_cluster(
     yield from judge_configured(section, survey, cluster)
     yield from judge_certificates(survey, now)
     yield from judge_releases(survey)
+    yield from judge_support(survey, now)
     yield from judge_ha(survey)
-    yield from judge_qdevice(cluster)
+    yield from [missing_vote(lost)] if lost else judge_qdevice(cluster)
     yield from judge_unseen(survey, access)
     yield from judge_ssh(cluster, access)
 
@@ -236,6 +253,13 @@ def judge_releases(survey: Survey) -> Iterator[Check]:
         )
 
 
+def judge_support(survey: Survey, now: datetime) -> Iterator[Check]:
+    ended = {name: ended_support(release, now) for name, release in sorted(survey.releases.items())}
+    for support in dict.fromkeys(filter(None, ended.values())):
+        names = listed([name for name, one in ended.items() if one == support])
+        yield warning("support", support.message(names), advice=support.advice)
+
+
 def judge_ha(survey: Survey) -> Iterator[Check]:
     for name in sorted(survey.ha_maintenance or ()):
         yield warning(
@@ -248,6 +272,21 @@ def judge_ha(survey: Survey) -> Iterator[Check]:
         if service.state in ("error", "fence", "recovery"):
             sentence = f"The HA service {service.sid} is in state {service.state}."
             yield warning("HA", sentence, advice="Run `ha-manager status` for details.")
+
+
+def missing_vote(lost: Mapping[str, QDevice]) -> Check:
+    """`lost` is by the nodes that lack it."""
+    restart, steps = "run `systemctl restart corosync-qdevice`", []
+    if withheld := [name for name, one in lost.items() if one.vote is Vote.WITHHELD]:
+        server = lost[withheld[0]].server or "its server"
+        steps.append(
+            f"On {server}, run `systemctl start corosync-qnetd`. If the vote is not back after a minute, "
+            f"check the network to it, and {restart} on {listed(withheld)}."
+        )
+    if stopped := [name for name in lost if name not in withheld]:
+        steps.append(f"On {listed(stopped)}, {restart}.")
+    message = f"The vote of the QDevice is missing on {listed(lost)}, so the cluster survives fewer failures."
+    return warning("QDevice", message, advice=" ".join(steps))
 
 
 def judge_qdevice(cluster: Cluster) -> Iterator[Check]:

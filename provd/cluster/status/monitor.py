@@ -14,13 +14,15 @@ from provd.cluster.connect.address import read_fingerprint
 from provd.cluster.connection import ClusterConnection
 from provd.cluster.ssh.member_keys import MemberKeys
 from provd.cluster.status.health import Access, judge, troubles
+from provd.cluster.status.qdevice import with_stopped
 from provd.config.provisioning import SshSection
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.checks import Check, CheckView, Result, blocked, checks_view, healthy, ok, warning
 from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.duties import Duty
 from provd.domain.errors import ClusterFailed, Invalid, SshFailed
-from provd.store.cluster import departures, guest_tasks
+from provd.domain.health import lost_votes
+from provd.store.cluster import departures, guest_tasks, node_readings
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import now, timestamp
 from provd.store.duties.excuses import cluster_excuse
@@ -190,6 +192,8 @@ class ClusterMonitor:
             changing = self._fleet.store.read(departures.changing)
             survey, failure = await self._survey(is_routine=is_routine)
             changing |= self._fleet.store.read(departures.changing)
+            lost = lost_votes(self._fleet.store.read_cached(node_readings.everyone))
+            survey = with_stopped(survey, lost)
             if survey is not None and survey.cluster and survey.cluster.with_off(changing).is_frozen:
                 changing = frozenset()  # The operations do not explain why there is no quorum.
             settled = survey.with_back(changing) if survey is not None else None
@@ -203,7 +207,7 @@ class ClusterMonitor:
                 ssh_results=self._ssh_results,
             )
             at = now()
-            checks = judge(self._access.section, access, settled, failure, at)
+            checks = judge(self._access.section, access, settled, failure, at, lost)
             if self._access.exists and self._access.created is None and not self.can_check:
                 checks.append(await self._check_fingerprint())
             self.last = ClusterSnapshot(at=at, survey=survey, failure=failure, checks=checks, settled=settled)

@@ -4,10 +4,10 @@
 # has_qdevice [FILE]: whether the configuration of corosync has a QDevice.
 has_qdevice() { grep -qs '^[[:space:]]*device[[:space:]]*{' "${PROVD_ROOT:-}${1:-/etc/pve/corosync.conf}"; }
 
-# qdevice_option NAME: prints `host` or `port` of its server.
+# qdevice_option NAME [FILE]: prints `host` or `port` of its server.
 qdevice_option() {
     awk -v key="$1:" '/^[ \t]*net[ \t]*[{]/ { net = 1 } /[}]/ { net = 0 } net && $1 == key { print $2; exit }' \
-        "${PROVD_ROOT:-}/etc/pve/corosync.conf"
+        "${PROVD_ROOT:-}${2:-/etc/pve/corosync.conf}"
 }
 
 # corosync-quorumtool marks a member with A,V if its corosync-qdevice is alive and casts the vote.

@@ -209,11 +209,11 @@ class UpdateReport:
     updates: Updates | str
     """Or why it did not answer."""
     hindered_for: timedelta | None = None
-    """For how long its answers have shown an obstacle. The store sets it."""
+    """For how long its answers have shown the same obstacle. The store sets it."""
 
     @property
-    def is_hindered(self) -> bool:
-        return self.hindered_for is not None
+    def obstacle(self) -> Obstacle | None:
+        return self.updates.obstacle if isinstance(self.updates, Updates) else None
 
     def hindered_after(self, last: "UpdateReport | None") -> timedelta | None:
         """A member that does not answer neither begins nor ends that time."""
@@ -221,6 +221,8 @@ class UpdateReport:
             return None
         if last is None or last.hindered_for is None:
             return timedelta() if isinstance(self.updates, Updates) else None
+        if self.obstacle and last.obstacle and self.obstacle is not last.obstacle:
+            return timedelta()
         return last.hindered_for + min(abs(self.at - last.at), _LONGEST_STEP)
 
 

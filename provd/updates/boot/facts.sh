@@ -98,15 +98,6 @@ initrd() {
 
 # --- boot partitions ---
 
-# A copy that has run out of space is shorter.
-partition_state() {
-    for name in "vmlinuz-$kernel" "initrd.img-$kernel"; do
-        stat -c %s "$name" "EFI/proxmox/$kernel/$name" 2>/dev/null | grep -qx "$(stat -L -c %s "$r/boot/$name" 2>/dev/null)" ||
-            { echo incomplete && return; }
-    done
-    if [ "$(partition_choice | cut -d ' ' -f 1)" = "${choice%% *}" ]; then echo sound; else echo outdated; fi
-}
-
 partitions() {
     for uuid in $(boot_partitions); do
         state=absent

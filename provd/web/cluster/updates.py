@@ -11,6 +11,7 @@ from provd.domain.cluster.updates import Outlook, Updates
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation
 from provd.domain.text.wording import capitalized, listed
+from provd.health import nodes
 from provd.health.kernels import of_pin
 from provd.operations.renew_cluster import Request
 from provd.operations.start_update import (
@@ -290,6 +291,10 @@ def pending_view(parts: Parts, host: Host) -> PendingView:
             {"name": one.name, "old": one.old or None, "new": one.new or None} for one in found.packages
         ]
     view["summary"], view["problem"], view["kernel"] = _summary(found), _problem(found), found.kernel
+    node = parts.store.read_cached(nodes.reports).get(host.hostname)
+    if node is not None and (ended := node.ended_support) is not None:
+        view["summary"] = view["summary"] if found.packages else "Support ended"
+        view["problem"] = view["problem"] or f"{ended.message(host.hostname)} {ended.advice}"
     view["restart_due"], view["restart_expected"] = bool(found.restart_due), bool(found.restart_expected)
     view["pin"] = _pin_view(parts, host, pin) if (pin := found.pin) else None
     view["old_kernels"] = [one.release for one in found.old_kernels]

@@ -14,9 +14,12 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind
 from provd.domain.text.wording import counted
 from provd.health import concerns
+from provd.health.boot_disks import of_boot_disks
 from provd.health.concerns import CHECK_PROVD, Action, Concern, Finding, Unseen, on_page
 from provd.health.duties import of_duties, of_operations
 from provd.health.kernels import of_kernels
+from provd.health.qdevice import of_qdevice
+from provd.health.updates import of_support, of_updates
 from provd.store import hosts, operations
 from provd.store.cluster import guest_tasks
 from provd.store.database import now
@@ -131,6 +134,7 @@ def _conditions(parts: Parts) -> list[Finding]:
     return [
         *([concerns.outdated(unsaved)] if unsaved is not None else []),
         *concerns.of_nodes(parts.node_watch.reports().values()),
+        *_of_working_nodes(parts),
         *_of_hosts(parts),
         *parts.store.read_cached(of_kernels),
         *of_operations(parts.store.read_cached(operations.active), parts.node_watch.reports(), now()),
@@ -159,6 +163,14 @@ def as_check(concern: Concern) -> Check:
     if concern.check is not None:
         return concern.check
     return warning(concern.name, concern.message, advice=concern.action.in_words)
+
+
+def _of_working_nodes(parts: Parts) -> Iterator[Finding]:
+    reports, last = parts.node_watch.reports().values(), parts.node_watch.monitor.last
+    yield from of_qdevice(reports, last.survey if last is not None else None)
+    yield from of_boot_disks(reports)
+    yield from of_updates(reports)
+    yield from of_support(reports, now())
 
 
 def _of_hosts(parts: Parts) -> Iterator[Finding]:

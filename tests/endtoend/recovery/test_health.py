@@ -8,7 +8,9 @@ from functools import partial
 
 import pytest
 
+from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.state import Guest
+from deploy.lab.machine import packages
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
@@ -16,8 +18,10 @@ from endtoend.updates.small_clusters import cluster_of, in_daemon, run
 from notifications.receivers import WebServer
 from notifications.test_notifier import SECRET
 from provd.domain.activity import Event
+from provd.domain.cluster.support import ended_support
 from provd.domain.notifications import TOPICS
 from provd.health import watch
+from provd.store.database import now
 
 STATE = "proc/spl/kstat/zfs/rpool/state"
 
@@ -143,6 +147,38 @@ async def test_a_degraded_pool_counts_and_one_that_cannot_be_read_is_not_well(tm
         assert (await command("cluster", "status")).status == 0
         assert (await command("attention", "reopen", "unknown:pve3")).status == 0
         assert (await command("cluster", "status")).status == 3
+
+
+async def test_a_lost_vote_and_a_refusing_repository_need_attention_until_they_are_repaired(tmp_path):
+    async with all_online(cluster_with(tmp_path, 3, members=1)) as (world, [machine], _):
+        qdevice.set_up(world.cluster)
+        with world.cluster.edit() as state:
+            state.nodes["pve1"].qdevice = False
+        packages.lose_subscription(machine.root)
+        await world.call("POST", "/api/cluster/updates")
+        checked = await world.call("POST", "/api/cluster")
+        assert checked["expected_votes"] == 3
+        assert [one["result"] for one in checked["checks"] if one["name"] == "QDevice"] == ["warning"]
+        nodes, attention = await health(world, look=False)
+        assert attention["qdevice"]["advice"] == "On pve1, run `systemctl restart corosync-qdevice`."
+        assert nodes["pve3"]["updates_obstacle"] == "subscription"
+        assert "It cannot get all updates" in (await world.client.get("/")).text
+
+        (machine.root / packages.OFFER / "failure").unlink()
+        await provd(*attention["no_updates"]["action"]["command"].split()[1:], config=world.lab.configuration)
+        with world.cluster.edit() as state:
+            state.nodes["pve1"].qdevice, state.qdevice["State"] = True, "Connect failed"
+        assert "corosync-qnetd" in (await health(world))[1]["qdevice"]["advice"]
+        with world.cluster.edit() as state:
+            state.qdevice["State"] = "Connected"
+            state.nodes["pve3"].profile = "pve84"
+        nodes, attention = await health(world)
+        assert not attention.keys() & {"qdevice", "no_updates"}
+
+        has_ended = ended_support("8.4", now()) is not None
+        [pending] = (await world.call("GET", "/api/cluster/updates"))["hosts"]
+        assert ("support" in attention, bool(nodes["pve3"]["support_ended"])) == (has_ended, has_ended)
+        assert pending["summary"] == ("Support ended" if has_ended else "Up to date")
 
 
 async def test_nodes_that_refuse_provd_are_unknown_and_silent_ones_are_offline(tmp_path):

@@ -98,6 +98,15 @@ partition_choice() {
     fi
 }
 
+# Whether that partition has $kernel, and its menu makes the $choice. A copy that has run out of space is shorter.
+partition_state() {
+    for name in "vmlinuz-$kernel" "initrd.img-$kernel"; do
+        stat -c %s "$name" "EFI/proxmox/$kernel/$name" 2>/dev/null | grep -qx "$(stat -L -c %s "$r/boot/$name" 2>/dev/null)" ||
+            { echo incomplete && return; }
+    done
+    if [ "$(partition_choice | cut -d ' ' -f 1)" = "${choice%% *}" ]; then echo sound; else echo outdated; fi
+}
+
 # Prints nothing if no menu can be read. A partition that was not kept up to date has the lower version.
 menu_choice() {
     if boot_partitions >/dev/null; then

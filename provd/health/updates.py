@@ -1,0 +1,75 @@
+"""The nodes that get no updates. Those with the same cause share a concern."""
+
+from collections import defaultdict
+from collections.abc import Collection, Iterator, Mapping
+from datetime import datetime, timedelta
+
+from attrs import evolve
+
+from provd.domain.cluster.support import support_of
+from provd.domain.cluster.updates import Obstacle, Updates
+from provd.domain.text.wording import listed
+from provd.health.concerns import CHECK_CLUSTER, Action, Concern, Finding, Unseen
+from provd.health.nodes import NodeReport
+from provd.updates.checks import check_obstacle
+
+PATIENCE: Mapping[Obstacle, timedelta] = {
+    Obstacle.SUBSCRIPTION: timedelta(),
+    Obstacle.NO_REPOSITORY: timedelta(),
+    Obstacle.REPOSITORY: timedelta(hours=36),
+    Obstacle.APT: timedelta(hours=1),
+}
+"""A mirror can be down for a day, and apt reports errors while the owner installs something."""
+
+
+def of_updates(reports: Collection[NodeReport]) -> Iterator[Finding]:
+    nodes: defaultdict[Obstacle, dict[str, Updates]] = defaultdict(dict)
+    lasting, is_hidden = set(), False
+    for report in reports:
+        if (last := report.updates) is None or last.hindered_for is None:
+            continue
+        if isinstance(last.updates, str) or (obstacle := last.updates.obstacle) is None:
+            is_hidden = True
+            continue
+        nodes[obstacle][report.name] = last.updates
+        if last.hindered_for >= PATIENCE[obstacle]:
+            lasting.add(obstacle)
+    yield from (_no_updates(obstacle, nodes[obstacle]) for obstacle in sorted(lasting))
+    # A silent node or an outage of its network hides an earlier obstacle, and solves none.
+    if is_hidden or nodes.keys() - lasting:
+        yield Unseen(name="no_updates")
+
+
+def _no_updates(obstacle: Obstacle, nodes: Mapping[str, Updates]) -> Concern:
+    check = check_obstacle(*next(iter(nodes.items())))
+    return Concern(
+        name="no_updates",
+        subject=obstacle,
+        message=f"{listed(list(nodes))} cannot get all updates. {check.message}",
+        action=Action(
+            label="Check for updates",
+            href="/cluster#updates",
+            command="provd cluster updates --refresh",
+            advice=check.advice,
+        ),
+        facts=frozenset(nodes),
+        can_accept=True,
+        grace=timedelta(hours=1),
+    )
+
+
+def of_support(reports: Collection[NodeReport], at: datetime) -> Iterator[Finding]:
+    supports = {one.name: support_of(one.reading.release) for one in reports}
+    for support in dict.fromkeys(filter(None, supports.values())):
+        names = [name for name, one in supports.items() if one == support]
+        if support.has_ended(at):
+            yield Concern(
+                name="support",
+                subject=str(support.major),
+                message=support.message(listed(names)),
+                action=evolve(CHECK_CLUSTER, advice=support.advice),
+                facts=frozenset(names),
+                can_accept=True,
+            )
+        else:  # A clock that is set back solves nothing.
+            yield Unseen(name="support", subject=str(support.major))
