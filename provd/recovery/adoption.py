@@ -25,7 +25,7 @@ from provd.recovery.handover import Former
 from provd.recovery.history import remember
 from provd.settings import keys, sealing
 from provd.store import activity, hosts, images, settings
-from provd.store.cluster import accounts, created_cluster, members, node_readings, own_access
+from provd.store.cluster import accounts, created_cluster, members, node_readings, own_access, schedule
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, open_store
 from provd.store.recovery import recovery, takeover
@@ -149,6 +149,11 @@ class Adoption:
         kept, files = swap.kept_dir(config.paths.state_dir, self.at), ImageFiles(config.paths.images_dir)
         if missing := [one.name for one in images.everything(db) if files.problem(one)]:
             yield f"Images are not in a copy. Download or import these again: {', '.join(missing)}"
+        if (scheduled := schedule.get(db)) is not None and scheduled.timezone is None:
+            yield (
+                "The schedule of updates has no time zone in this copy, and gets that of this machine. "
+                "Check it with `provd cluster schedule show`"
+            )
         if not config.network_confirmed:
             yield "Network boot is off until you confirm this machine's network on the page Settings"
         if manifest["address"] and not has_cluster and created_cluster.get(db) is None:

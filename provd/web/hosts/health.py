@@ -15,6 +15,7 @@ from provd.domain.operations import Kind
 from provd.domain.text.wording import counted
 from provd.health import concerns
 from provd.health.boot_disks import of_boot_disks
+from provd.health.clock import of_clock
 from provd.health.concerns import CHECK_PROVD, Action, Concern, Finding, Unseen, on_page
 from provd.health.duties import of_duties, of_operations
 from provd.health.kernels import of_kernels
@@ -139,6 +140,7 @@ def _conditions(parts: Parts) -> list[Finding]:
         *parts.store.read_cached(of_kernels),
         *of_operations(parts.store.read_cached(operations.active), parts.node_watch.reports(), now()),
         *_of_own_data(parts),
+        *of_clock(readiness.clock(parts), is_compared=parts.background_checks.clock_compared_at is not None),
         *_of_provd(parts),
     ]
 

@@ -292,7 +292,10 @@ def disk(parts: Parts) -> Check:
 def clock(parts: Parts) -> Check:
     """Many small machines have no clock that runs without power."""
     newest = parts.store.read(lambda db: activity.latest(db, 1))
-    if newest and (behind := newest[0].at - now()) > CLOCK_TOLERANCE:
+    compared_at = parts.background_checks.clock_compared_at
+    # The cluster knows better than the history, which a clock that was ahead may have written.
+    is_compared = compared_at is not None and compared_at <= now()
+    if not is_compared and newest and (behind := newest[0].at - now()) > CLOCK_TOLERANCE:
         return blocked(
             "Clock",
             f"The clock is wrong: the history has entries from {duration(behind.total_seconds())} later.",

@@ -5,12 +5,14 @@ from types import SimpleNamespace
 from unittest.mock import patch
 
 from provd import __version__
+from provd.doctor.addresses import judge_clock
 from provd.domain.activity import Event, NewActivity
 from provd.domain.checks import warning
 from provd.domain.lifecycle import State
 from provd.store import activity
 from provd.store.database import now
 from provd.web.daemon_parts import Parts
+from provd.web.service.status import status_view
 from web.page_lab import get, register
 
 
@@ -54,3 +56,15 @@ async def test_health(parts: Parts) -> None:
         "Public URL",
         "Machines",
     ]
+
+
+async def test_the_cluster_decides_whether_the_clock_needs_attention(parts):
+    """The history has a row from a clock that was ahead."""
+    row = NewActivity(event=Event.SETTINGS_CHANGED, message="changed")
+    await parts.fleet.change(lambda change: change.note(row, now() + timedelta(weeks=6)))
+    checks = parts.background_checks
+    for ahead, count in ((3600, 1), (0, 0)):
+        checks.clock, checks.clock_compared_at = judge_clock(ahead, "the cluster"), now()
+        status = status_view(parts)
+        assert [one["name"] for one in status["health"]["attention"]].count("clock") == count
+        assert [one["name"].lower() for one in status["problems"]].count("clock") == count
