@@ -17,6 +17,7 @@ from provd.health import concerns
 from provd.health.boot_disks import of_boot_disks
 from provd.health.clock import of_clock
 from provd.health.concerns import CHECK_PROVD, Action, Concern, Finding, Unseen, on_page
+from provd.health.copies import of_copies
 from provd.health.duties import of_duties, of_operations
 from provd.health.kernels import of_kernels
 from provd.health.qdevice import of_qdevice
@@ -141,7 +142,7 @@ def _conditions(parts: Parts) -> list[Finding]:
         *of_operations(parts.store.read_cached(operations.active), parts.node_watch.reports(), now()),
         *_of_own_data(parts),
         *of_clock(readiness.clock(parts), is_compared=parts.background_checks.clock_compared_at is not None),
-        *_of_provd(parts),
+        *of_copies(parts.recovery),
     ]
 
 
@@ -203,13 +204,6 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
             )
             action = on_page(host, "Show the guests", "guests", "#guest-tasks")
             yield Concern(name="guests", message=message, action=action, host=host, grace=_TO_FINISH)
-
-
-def _of_provd(parts: Parts) -> Iterator[Concern]:
-    """Without a cluster, provd has no place for copies and no saved settings to lose."""
-    if parts.cluster_access.exists and (check := parts.recovery.check()) is not None:
-        action = Action(label="Open Recovery", href="/recovery", command="provd recovery status")
-        yield Concern(name="recovery", message=check.message, action=action, check=check)
 
 
 def _of_own_data(parts: Parts) -> Iterator[Finding]:

@@ -1,0 +1,41 @@
+"""Which concerns about copies are notified, and by which event."""
+
+from datetime import timedelta
+from types import SimpleNamespace
+
+import pytest
+from attrs import evolve
+
+from provd.domain.activity import Event
+from provd.health.concerns import Concern
+from provd.health.copies import of_copies
+from provd.recovery.copy_file import file_name
+from provd.recovery.recovery import Recovery
+from provd.store.database import now, open_store
+from provd.store.recovery import recovery
+from provd.store.recovery.recovery import Kind, Place
+
+
+@pytest.mark.parametrize(
+    ("days", "place", "is_outdated", "expected"),
+    [
+        (1, {}, False, {}),
+        (1, {"problem": "off", "is_offline": True}, False, {"recovery": None}),
+        (1, {"problem": "hangs"}, False, {"recovery:failing": Event.CONCERN_BEGAN}),
+        (3, {"problem": "hangs"}, False, {"recovery:overdue": Event.RECOVERY_OVERDUE}),
+        (3, {}, True, {"recovery:outdated": Event.CONCERN_BEGAN}),
+    ],
+)
+def test_one_cause_is_one_concern(tmp_path, days, place, is_outdated, expected):
+    with open_store(tmp_path / "provd.db") as store:
+        state = store.read(recovery.state)
+    at = now() - timedelta(days=days)
+    copies = SimpleNamespace(
+        key=object(),
+        state=evolve(state, newer={"pve1": [file_name(at, "0123abcd")]} if is_outdated else {}),
+        places=[Place(name="pve1", kind=Kind.NODE, taken_at=at, is_elsewhere=True, **place)],
+        lockout=SimpleNamespace(is_locked_out=False),
+        contents=SimpleNamespace(access=SimpleNamespace(exists=True, is_lost=False)),
+    )
+    parts = Recovery(copies=copies, search=None, restorer=None, handover=SimpleNamespace(is_owed=False))
+    assert {one.id: one.event for one in of_copies(parts) if isinstance(one, Concern)} == expected
