@@ -101,6 +101,7 @@ from provd.profile.saved.snapshots import SnapshotFiles
 from provd.progress.boot_trail import BootTrail
 from provd.progress.deadlines import HostDeadlines
 from provd.progress.usual_times import UsualTimes
+from provd.recovery.authority import CheckedAuthority
 from provd.recovery.contents import Contents
 from provd.recovery.recovery import Recovery
 from provd.selftest.checks import SelftestChecks
@@ -311,6 +312,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             )
             contents = Contents(config, environ, settings, server_types, notifier, access, store, seal)
             recovery = Recovery.build(contents, connector, admin, monitor)
+            fleet.authority = CheckedAuthority(recovery.copies)
             node_watch = NodeWatch(fleet=fleet, connection=connection, admin=admin, monitor=monitor)
             parts = Parts(
                 config=config,

@@ -1,0 +1,52 @@
+"""A provd that is locked out, or whose state is older than its copies, changes no machine.
+
+Only evidence counts. A cluster that does not respond takes nothing away, because provd has to bring it back.
+"""
+
+from contextlib import suppress
+from math import inf
+
+import trio
+from attrs import define, field
+
+from provd.domain.errors import StoreError
+from provd.recovery import lockout
+from provd.recovery.copies import Copies
+from provd.recovery.survival import OUTDATED_ADVICE
+from provd.store.recovery.authority import Authority
+
+FRESH_SECONDS = 30.0
+"""How long a look counts. A machine asks several times while it boots."""
+
+LOCKED_OUT = (
+    f"{lockout.MESSAGE} {lockout.ADVICE} Cancel its operations first. If no node runs any more, restart provd"
+)
+OUTDATED = f"provd has found copies of a newer state, so it changes no machine. {OUTDATED_ADVICE}".rstrip(".")
+
+
+@define(eq=False)
+class CheckedAuthority(Authority):
+    copies: Copies
+    _looked_at: float = field(init=False, default=-inf)
+    _looking: trio.Lock = field(init=False, factory=trio.Lock)
+
+    @property
+    def refusal(self) -> str:
+        if self.copies.lockout.is_locked_out:
+            return LOCKED_OUT
+        return OUTDATED if self.copies.state.is_outdated else ""
+
+    async def look(self) -> None:
+        async with self._looking:
+            if trio.current_time() < self._looked_at + FRESH_SECONDS:
+                return
+            async with trio.open_nursery() as nursery:
+                nursery.start_soon(self.copies.lockout.look)
+                # The first request can come before `Copies` has looked by itself.
+                if self._looked_at == -inf and self.copies.key is not None:
+                    with trio.move_on_after(lockout.SECONDS), suppress(StoreError):
+                        await self.copies.look()
+            self._looked_at = trio.current_time()
+
+    async def save_copy(self) -> str:
+        return await self.copies.secure()
