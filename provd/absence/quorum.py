@@ -146,7 +146,7 @@ def _goes_without_quorum(absence: Absence, facts: AbsenceFacts) -> bool:
     return quorum_without(cluster, facts.name, (), (), can_lower_expected=False) is Quorum.VOTE_EXPECTED
 
 
-def unexpected_restart(facts: AbsenceFacts) -> Check | None:
+def unexpected_restart(facts: AbsenceFacts, advice: str) -> Check | None:
     """For an update that only restarts the member if a package requests that."""
     if facts.rest is None or not _goes_without_quorum(Absence(purpose=Purpose.RESTART), facts):
         return None
@@ -154,7 +154,7 @@ def unexpected_restart(facts: AbsenceFacts) -> Check | None:
         "quorum",
         f"If a package requests a restart of {facts.name}, "
         f"{listed([node.name for node in facts.rest.nodes])} has no quorum for those minutes.",
-        advice="To rule that out, update without a restart (`--no-restart`).",
+        advice=advice,
     )
 
 

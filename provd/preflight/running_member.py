@@ -73,7 +73,9 @@ class MemberChecks:
         elif found.updates.packages and restart:
             found = evolve(found, report=evolve(found.report, outlook=Outlook(may_restart=True)))
             checks.append(ok("restart", "provd expects no restart, unless a package requests one."))
-            checks += filter(None, [unexpected_restart(found.facts)])
+            checks += filter(
+                None, [unexpected_restart(found.facts, f"Choose a quiet time. {WITHOUT_RESTART}")]
+            )
         elif found.updates.packages:
             checks.append(ok("restart", f"provd does not restart {name}, even if a package requests it."))
         return _with(found, checks)

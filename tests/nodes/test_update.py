@@ -11,6 +11,7 @@ from nodes.stand_ins import KERNEL, NEWER_KERNEL, NEWER_RELEASE, RELEASE
 from provd.domain.cluster.updates import Package
 from provd.updates import commands
 from provd.updates.checks import check_updates
+from provd.updates.kernels.pins import advise
 from provd.updates.replies import parse_log, parse_updates
 from timeouts import TIMEOUT
 
@@ -60,6 +61,13 @@ async def test_an_update_respects_holds_pins_and_settings_and_builds_drivers(nod
     assert "installed" in node.sh(f"dkms status r8168 -k {NEWER_KERNEL}")
     found = await read(node)
     assert (found.packages, found.kernel, found.next_kernel) == ((), KERNEL, NEWER_KERNEL)
+
+    node.sh(f"dkms uninstall $(dkms status r8168 -k {NEWER_KERNEL} | cut -d , -f 1) -k {NEWER_KERNEL}")
+    node.sh(f"proxmox-boot-tool kernel pin {KERNEL}")
+    pin = (await read(node)).pin
+    assert (pin.newer, pin.missing_drivers) == (NEWER_KERNEL, ("r8168",))
+    node.sh(advise(pin, {}).split("`")[1])
+    assert (await read(node)).pin.missing_drivers == ()
 
 
 async def test_a_failing_postinst_fails_the_update_and_blocks_the_next(node):
