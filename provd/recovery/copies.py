@@ -485,8 +485,8 @@ class Copies:
         if not self.contents.access.exists:
             return set(), set()
         with suppress(ClusterFailed), trio.move_on_after(SURVEY_SECONDS):
-            member = await self.connection.member()
-            found = (await member.status()).nodes
+            reached = await self.connection.reach()
+            member, found = reached.member, reached.status.nodes
             await self.connection.own_guest.update(member, await read_guests(member))
             guest = self.connection.own_guest.last
             others = {one.name for one in found if one.ip is not None and not is_own(one.ip)}

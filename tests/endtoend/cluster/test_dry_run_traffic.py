@@ -7,10 +7,11 @@ from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.packages import KERNEL, offer_updates
 from endtoend.world import open_world
 from provd.config.provisioning import load_config
+from provd.domain.lifecycle import State
 from provd.domain.operations import Kind
 from provd.operations.start_update import ClusterUpdateRequest
 from provd.wiring import open_parts
-from web.page_lab import register
+from web.page_lab import host_in
 
 
 @asynccontextmanager
@@ -18,6 +19,7 @@ async def connected(directory, size):
     """Each node is a host with a guest on a local disk, and needs a restart. provd has a token and a key."""
     async with open_world(directory, members=size, trusted=True) as world:
         world.configure(lambda document: document["credentials"].pop("cluster_password_file"))
+        world.proxy.open.set()  # No daemon runs, so a trial download fails at once.
         with world.cluster.edit() as state:
             state.storages[0].content += ",images"
             for vmid, name in enumerate(world.members, 101):
@@ -26,7 +28,7 @@ async def connected(directory, size):
         async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
             for number, member in enumerate(world.members.values(), 1):
                 offer_updates(member.root, KERNEL)
-                await register(parts, member.name, number, "nuc")
+                await host_in(parts, State.READY, member.name, number, "nuc")
             await parts.cluster_connection.survey()
             yield parts
 
