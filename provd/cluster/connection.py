@@ -217,7 +217,7 @@ class ClusterConnection:
 
                 for member in self.remembered():
                     nursery.start_soon(ask, member)
-        return next(iter(max(far, near, key=len)), None)
+        return next(iter(near if len(near) > len(far) else far), None)
 
     async def clock_doubt(self) -> str:
         """Why nothing may be started or deleted by provd's clock now. Empty: no cluster contradicts it."""
