@@ -107,6 +107,8 @@ def judge(duty: Duty, subject: str, record: Record, at: datetime, excuse: str = 
     record, late_since = _out_of_the_future(record, at), None
     if excuse:
         verdict = Verdict.EXCUSED
+        if record.late_since and record.tried_at and record.tried_at >= record.late_since:
+            late_since = record.late_since  # It has had its chance, so many short excuses hide nothing.
     elif record.late_since is None and at - record.gap_since < duty.overdue_after:
         verdict = Verdict.ON_TIME
     else:

@@ -118,7 +118,7 @@ async def test_each_gap_reaches_the_owner_within_three_days(parts, registered, c
         assert (last.event, last.concern) == (Event.CONCERN_ENDED, f"{name}:pve1")
 
 
-async def test_each_duty_has_time_to_succeed_and_is_in_the_manual(registered):
+async def test_each_duty_has_time_to_succeed_and_is_in_the_manual(registered, clock):
     for name, one in registered.items():
         assert one.duty.every < one.duty.overdue_after, name
         assert one.pause < one.duty.catch_up.total_seconds(), name
@@ -141,8 +141,10 @@ async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
     host, duties = await host_in(parts, State.READY), parts.fleet.duties
     duties.add(evolve(registered[UPDATES.name], subjects=lambda: ["pve1"]))
 
+    errors = ["401 Unauthorized"]
+
     async def answer(*_, **__):
-        return Updates(repository_errors=("401 Unauthorized",))
+        return Updates(repository_errors=tuple(errors))
 
     def kinds(*others):
         return [type(one) for one in of_duties(duties.standings(), [host], others)]
@@ -160,10 +162,20 @@ async def test_one_cause_is_one_concern(parts, registered, clock, monkeypatch):
     )
     assert kinds() == [Unseen]
 
+    errors.clear()
+    await parts.store.write(
+        lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=Contact.ONLINE)})
+    )
+    assert kinds() == [Concern]
+    await parts.pending_updates.ask_all([host])  # The advised command does this.
+    assert kinds() == []
+
 
 async def test_an_operation_is_no_excuse_for_ever(parts, registered, clock):
     await host_in(parts, State.INSTALLING)
-    await parts.store.write(lambda db: node_readings.replace_all(db, {"pve1": Reading()}))
+    await parts.store.write(
+        lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=Contact.ONLINE)})
+    )
     assert await notified(parts, clock, "stalled:pve1") == []
     await clock.run(LONGEST_OPERATION)
     assert await notified(parts, clock, "stalled:pve1") == [Event.CONCERN_BEGAN]

@@ -4,7 +4,6 @@ The records are kept in memory and saved from there, so they stay right while th
 """
 
 from collections.abc import Awaitable, Callable, Collection
-from contextlib import suppress
 from datetime import datetime, timedelta
 from functools import cached_property
 
@@ -18,6 +17,7 @@ from provd.store.change_signal import ChangeSignal
 from provd.store.database import Db, Store, now
 from provd.store.duties import records
 from provd.store.duties.records import Key
+from provd.store.retry import PAUSE_SECONDS
 
 SAVE_EVERY = timedelta(hours=1)
 """Each write is an fsync, so attempts that are this frequent are saved at once only with a new result."""
@@ -53,6 +53,8 @@ class Roster:
         self.assignments: dict[str, Assignment] = {}
         self._saving = trio.Lock()
         self._unsaved = ChangeSignal()
+        self._is_refused = False
+        """The last write has failed. Only `serve` tries again, so no duty waits for the database."""
 
     @cached_property
     def _saved(self) -> dict[Key, Record]:
@@ -75,7 +77,7 @@ class Roster:
         key, at = (duty.name, subject), began or now()
         before = self._records.get(key) or Record(owed_since=at)
         record = self._records[key] = before.after_attempt(at, one_line(error, ERROR_LIMIT) if error else "")
-        if duty.every > SAVE_EVERY or _is_news(self._saved.get(key), record):
+        if not self._is_refused and (duty.every > SAVE_EVERY or _is_news(self._saved.get(key), record)):
             await self.save()
         else:
             await trio.lowlevel.checkpoint()
@@ -109,9 +111,11 @@ class Roster:
             await self.save()
             with trio.move_on_after(SAVE_EVERY.total_seconds()):
                 await unsaved.wait()
+            if self._is_refused:
+                await trio.sleep(PAUSE_SECONDS)
 
     async def save(self) -> None:
-        """If the database is unavailable, the next call makes up for it."""
+        """If the database is unavailable, `serve` makes up for it."""
 
         def write(db: Db) -> None:
             for key in saved.keys() - present.keys():
@@ -121,10 +125,14 @@ class Roster:
 
         async with self._saving:
             saved, present = self._saved, dict(self._records)
-            if present != saved:
-                with suppress(StoreUnavailable):
+            try:
+                if present != saved:
                     await self._store.write(write)
-                    self._saved = present
+            except StoreUnavailable:
+                self._is_refused = True
+                self._unsaved.notify()
+            else:
+                self._saved, self._is_refused = present, False
 
 
 def _is_news(saved: Record | None, new: Record) -> bool:
