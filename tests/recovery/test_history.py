@@ -1,5 +1,7 @@
 """Which copies a state may replace, whatever the clock says."""
 
+import sqlite3
+from contextlib import closing
 from datetime import UTC, datetime, timedelta
 
 import pytest
@@ -8,7 +10,7 @@ from provd.recovery import history
 from provd.recovery.copy_file import HEAD, file_name, is_copy
 from provd.recovery.history import ANYWHERE, History, give_up_newer, holds_back, remember
 from provd.recovery.holders import Survey
-from provd.store.database import open_store
+from provd.store.database import migrate, migrations, open_store, timestamp
 from provd.store.recovery import recovery
 
 AT, OWNER = datetime(2026, 1, 1, tzinfo=UTC), "0123abcd"
@@ -63,3 +65,13 @@ async def test_names_do_not_pile_up_and_forgotten_ones_stay_its_own(store, monke
 async def test_holders_stay_unless_provd_runs_there(store):
     survey = Survey(files={name: [] for name in "abcde"}, problems={}, elsewhere=set("abde"))
     assert survey.ranked(await after(store), set("cde")) == list("deabc")
+
+
+def test_an_upgraded_state_knows_the_copies_up_to_its_last_one():
+    with closing(sqlite3.connect(":memory:", isolation_level=None)) as db:
+        db.row_factory = sqlite3.Row
+        migrate(db, migrations()[:60])
+        db.execute("UPDATE recovery SET named_at = ?", (timestamp(AT),))
+        migrate(db, migrations())
+        names = [f"provd-20260101T00000{second}Z-{OWNER}.copy" for second in (0, 1)]
+        assert History.read(db, OWNER).newer({"pve1": names}) == {"pve1": names[1:]}

@@ -3,7 +3,8 @@
 import fcntl
 import shutil
 import signal
-from contextlib import contextmanager
+import sqlite3
+from contextlib import closing, contextmanager
 
 import trio
 
@@ -25,8 +26,13 @@ __all__ = ["protected", "unconnected"]
 
 
 async def lose_a_host(world):
-    """provd is stopped, with a state from before the host `late`. The copies have it."""
+    """provd is stopped, with a state from before the host `late`. The copies have it.
+
+    Its clock was once ahead, so both states give their copies the same times.
+    """
     await world.kill()
+    with closing(sqlite3.connect(world.database)) as db, db:
+        db.execute("UPDATE recovery SET named_at = '2099-01-01T00:00:00+00:00'")
     state = world.database.parent
     backup = state.with_name("backup")
     backup.mkdir()
