@@ -243,6 +243,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         ):
             rebuild_starter = RebuildStarter(
                 access=access,
+                admin=admin,
                 fleet=fleet,
                 preflight=preflight,
                 passwords=passwords,

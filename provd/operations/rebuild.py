@@ -7,6 +7,7 @@ from attrs import evolve, frozen
 
 from provd.absence.replication import jobs_of
 from provd.cluster.access import ClusterAccess
+from provd.cluster.changes import ClusterAdmin
 from provd.cluster.credentials.passwords import ClusterPasswords
 from provd.domain.checks import Result
 from provd.domain.cluster.renewal import MemberOptions, Renewal, Turn
@@ -71,6 +72,7 @@ class RebuildRequest:
 @frozen(kw_only=True, eq=False)
 class RebuildStarter:
     access: ClusterAccess
+    admin: ClusterAdmin
     fleet: Fleet
     preflight: Preflight
     passwords: ClusterPasswords
@@ -135,8 +137,7 @@ class RebuildStarter:
         """An old record of a rollout can list a node as waiting, although it has had its turn."""
         baseline = self.fleet.store.read(lambda db: baselines.of_turn(db, facts.host.id))
         go_on = f"`provd cluster rollout resume --leave-out {facts.host.hostname}`"
-        admin = self.preflight.members.admin
-        if facts.member is not None and await admin.is_reinstalled(facts.member, baseline):
+        if facts.member is not None and await self.admin.is_reinstalled(facts.member, baseline):
             raise Conflict(
                 f"{facts.name} was reinstalled since the rollout began. Accept its new SSH host key with "
                 f"`provd cluster forget {facts.name}`, and go on without it: {go_on}"

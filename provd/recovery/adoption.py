@@ -25,7 +25,7 @@ from provd.recovery.handover import Former
 from provd.recovery.history import remember
 from provd.settings import keys, sealing
 from provd.store import activity, hosts, images, settings
-from provd.store.cluster import accounts, created_cluster, members, node_readings, own_access, schedule
+from provd.store.cluster import accounts, created_cluster, members, own_access, schedule
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, open_store
 from provd.store.recovery import recovery, takeover
@@ -75,7 +75,6 @@ class Adoption:
             def write(db: Db) -> list[str]:
                 paused = takeover.stand_still(db, PAUSED)
                 takeover.keep(db, rows)
-                node_readings.replace_all(db, {})  # The copy has the dead node as online.
                 own_access.set_user(db, own_user)
                 former = adopt_access(db, seal, manifest)
                 self._adopt_settings(db, seal, manifest["settings"])

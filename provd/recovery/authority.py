@@ -28,6 +28,8 @@ OUTDATED = f"provd has found copies of a newer state, so it changes no machine. 
 class CheckedAuthority(Authority):
     copies: Copies
     _looked_at: float = field(init=False, default=-inf)
+    _looked_with: object = field(init=False, default=None)
+    """The credentials of that look. New ones can show more."""
     _looking: trio.Lock = field(init=False, factory=trio.Lock)
 
     @property
@@ -38,15 +40,20 @@ class CheckedAuthority(Authority):
 
     async def look(self) -> None:
         async with self._looking:
-            if trio.current_time() < self._looked_at + FRESH_SECONDS:
+            credentials = self.copies.lockout.access.credentials
+            is_first = credentials != self._looked_with
+            if not is_first and trio.current_time() < self._looked_at + FRESH_SECONDS:
                 return
             async with trio.open_nursery() as nursery:
                 nursery.start_soon(self.copies.lockout.look)
                 # The first request can come before `Copies` has looked by itself.
-                if self._looked_at == -inf and self.copies.key is not None:
+                if is_first and self.copies.key is not None:
                     with trio.move_on_after(lockout.SECONDS), suppress(StoreError):
                         await self.copies.look()
-            self._looked_at = trio.current_time()
+            self._looked_at, self._looked_with = trio.current_time(), credentials
 
     async def save_copy(self) -> str:
-        return await self.copies.secure()
+        try:
+            return await self.copies.secure()
+        except StoreError as exc:
+            return str(exc)
