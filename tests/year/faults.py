@@ -1,0 +1,83 @@
+"""What can break. Each fault lasts for a block, and says what the owner has to learn."""
+
+from contextlib import asynccontextmanager
+from functools import partial
+
+from deploy.lab.machine.packages import OFFER, lose_subscription
+from provd.cluster.status.machine import describe_command
+from provd.health import pools
+from provd.operations.steps.restore import COMPARE
+from provd.store import leftovers
+from provd.store.cluster import snapshots
+from year.network import COPYING
+from year.oracle import COPIES, NODE, POOLS, SETTINGS, UPDATES, Gap
+
+COMMANDS = {SETTINGS: describe_command(), UPDATES: "dist-upgrade", COPIES: COPYING, POOLS: pools.COMMAND}
+"""A part of a command that each duty needs."""
+
+
+@asynccontextmanager
+async def troubled_duty(duty, how, home, node):
+    node.troubles[COMMANDS[duty]] = how
+    yield Gap(duty, node.name)
+    node.troubles.clear()
+
+
+@asynccontextmanager
+async def dead_node(home, node):
+    node.switch(on=False)
+    home.network.changed()
+    yield Gap(NODE, node.name)
+    node.switch(on=True)
+    home.network.changed()
+
+
+@asynccontextmanager
+async def failing_repository(home, node):
+    lose_subscription(node.root)
+    node.answers.clear()
+    yield Gap(UPDATES, node.name)
+    (node.root / OFFER / "failure").unlink()
+    node.answers.clear()
+
+
+@asynccontextmanager
+async def unfinished_step(home, node):
+    """As a rebuild leaves it. That is no reason to skip a duty, so there is no gap."""
+    host_id = home.host_ids[node.name]
+
+    def leave(change):
+        leftovers.put(change.db, host_id, COMPARE.name, "a restored file differs")
+        snapshots.pin(change.db, host_id, snapshots.latest(change.db, host_id).id)
+
+    await home.parts.fleet.change(leave)
+    yield None
+    await home.call("DELETE", f"/api/hosts/{host_id}/leftovers/{COMPARE.name}")
+
+
+@asynccontextmanager
+async def hanging_nas(home):
+    home.nas.hangs = True
+    yield Gap(COPIES, str(home.nas.mount_point))
+    home.nas.hangs = False
+    home.nas.release()
+
+
+@asynccontextmanager
+async def unmounted_nas(home):
+    home.nas.mount_point.unlink()
+    home.nas.mount_point.mkdir()
+    yield Gap(COPIES, str(home.nas.mount_point))
+    home.nas.mount_point.rmdir()
+    home.nas.mount_point.symlink_to(home.nas.disk)
+
+
+@asynccontextmanager
+async def working_nas(home):
+    yield None
+
+
+OF_NODES = {one.__name__: one for one in (unfinished_step, dead_node, failing_repository)} | {
+    f"{duty}_{how}": partial(troubled_duty, duty, how) for duty in COMMANDS for how in ("hangs", "fails")
+}
+OF_THE_NAS = (hanging_nas, unmounted_nas, working_nas)

@@ -1,0 +1,40 @@
+"""provd is left alone. PROVD_DAYS and PROVD_SEED choose the run, and `-s` prints what happens."""
+
+import os
+import time
+
+import pytest
+
+from year.home import open_home
+from year.story import Story
+
+SEED = int(os.environ.get("PROVD_SEED", "1"))
+DAYS = int(os.environ.get("PROVD_DAYS", "0"))
+
+
+@pytest.fixture(autouse=True)
+def machine_in_utc():
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("TZ", "UTC")
+        time.tzset()
+        yield
+    time.tzset()
+
+
+async def test_a_healthy_cluster_sends_no_alarm(tmp_path, mock_clock, monkeypatch):
+    async with open_home(tmp_path, mock_clock, monkeypatch) as home:
+        story = Story(home, SEED)
+        await story.healthy(DAYS or 8)
+    print(f"peaks: {dict(story.oracle.peaks)}")
+    assert story.oracle.violations == {}
+    assert home.network.notifications, "the target hears of the updates"
+
+
+async def test_mixed_faults_reach_the_owner_and_lose_nothing(tmp_path, mock_clock, monkeypatch):
+    async with open_home(tmp_path, mock_clock, monkeypatch) as home:
+        story = Story(home, SEED)
+        await story.mixed(DAYS or 20)
+    oracle = story.oracle
+    print(f"peaks: {dict(oracle.peaks)}; {oracle.gaps_told} gaps told within {oracle.longest_delay}")
+    assert oracle.violations == {}
+    assert oracle.gaps_told
