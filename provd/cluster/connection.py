@@ -213,7 +213,7 @@ class ClusterConnection:
                         alike = near if abs(there - now()) <= CLOCK_TOLERANCE else far
                         alike.append(there - now())
                         if len(alike) > 1:
-                            nursery.cancel_scope.cancel(reason="two members agree")
+                            nursery.cancel_scope.cancel(reason="two nodes agree")
 
                 for member in self.remembered():
                     nursery.start_soon(ask, member)
