@@ -73,6 +73,7 @@ class BootGap:
     needed: int
     others: tuple[UnbootableDisk, ...]
     uses_grub: bool
+    uses_boot_tool: bool = True
 
 
 @frozen(kw_only=True)

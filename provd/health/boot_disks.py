@@ -23,6 +23,7 @@ SMALLEST = 256 << 20
 AGAIN, GRACE = timedelta(minutes=40), timedelta(hours=1)
 """A gap is read again before it is notified, because a kernel may have been half installed."""
 
+_MANUAL = "Follow “Boot disks” in `provd manual monitoring`."
 _SCRIPT = files(__package__).joinpath("boot_disks.sh").read_text()
 COMMAND = shell('r="${PROVD_ROOT:-}"\n' + LOADER + _SCRIPT, ESP)
 
@@ -51,7 +52,7 @@ def parse_boot_gap(done: Completed) -> BootGap | None:
     states = _pairs(found["plain"]) | synced
     # Of cloned partitions with one UUID, only one gets the new kernels.
     sound = {one.uuid: one.parent for one in reversed(devices) if states.get(one.uuid) == "sound"}
-    plain = set(_pairs(found["boot_sector"])) - {one.parent for one in devices if one.uuid in synced}
+    plain = set(_pairs(found["loader_on"])) - {one.parent for one in devices if one.uuid in synced}
     bootable = {*sound.values(), *plain}
     needed = min(len(disks), *map(int, found["needed"]))
     if len(bootable) >= needed:
@@ -62,6 +63,7 @@ def parse_boot_gap(done: Completed) -> BootGap | None:
         needed=needed,
         others=tuple(_unbootable(disk, usable, devices) for disk in disks if disk not in bootable),
         uses_grub=bool(found["grub"]),
+        uses_boot_tool=bool(synced),
     )
 
 
@@ -101,8 +103,10 @@ def of_boot_disks(reports: Collection[NodeReport]) -> Iterator[Finding]:
         if reading.degraded or reading.pools_error:
             yield Unseen(name="boot_disks", subject=name)
         elif gap is not None:
-            can_boot = f"only {listed(gap.bootable)}" if gap.bootable else "none of them"
-            message = f"The system of {name} is on redundant disks, but {can_boot} can boot it."
+            lack = "provd finds none of them ready to boot it"
+            if gap.bootable:
+                lack = f"only {listed(gap.bootable)} can boot it"
+            message = f"The system of {name} is on redundant disks, but {lack}."
             # Names of disks change with a restart, so the facts only count them.
             facts = [f"at most {count}" for count in range(len(gap.bootable), gap.needed)]
             yield Concern(
@@ -119,6 +123,10 @@ def of_boot_disks(reports: Collection[NodeReport]) -> Iterator[Finding]:
 
 def _repair(name: str, gap: BootGap) -> str:
     """Without --force, `format` refuses a partition that has got a file system since."""
+    if not gap.uses_boot_tool:  # After its first `init`, it writes no pin to the menu of the other disks.
+        return (
+            f"{name} boots without proxmox-boot-tool, so install its own boot loader on each disk. {_MANUAL}"
+        )
     commands = []
     for disk in gap.others:
         if disk.is_blank:
@@ -129,5 +137,5 @@ def _repair(name: str, gap: BootGap) -> str:
         return f"On {name}, run {', then '.join(commands)}."
     return (
         f"There is no usable boot partition on {listed([one.name for one in gap.others])}. Format nothing "
-        "there, because that can erase data. Follow “Boot disks” in `provd manual monitoring`."
+        f"there, because that can erase data. {_MANUAL}"
     )

@@ -41,7 +41,15 @@ synced_state() {
 }
 
 plain_state() {
-    if find . -ipath './EFI/*.efi' | grep -qiE '/(grub|systemd-boot|vmlinuz)[^/]*$'; then echo sound; else echo incomplete; fi
+    known='grub|systemd-boot|vmlinuz|zfsbootmenu|refind'
+    if find . -ipath './EFI/*.efi' | grep -qiE "/($known)[^/]*\$"; then echo sound; else echo incomplete; fi
+}
+
+# The firmware reads each half of such a mirror as an ordinary partition.
+mirrored_esp() {
+    [ -d "$r/sys/firmware/efi" ] && array="$(findmnt -nv -o SOURCE /boot/efi | grep -m 1 '^/dev/md')" || return 0
+    [ "$(cd "$r/boot/efi" && plain_state)" = sound ] || return 0
+    lsblk -nrsp -o KNAME,TYPE "$array" | awk '$2 == "disk" { print "loader_on", $1 }'
 }
 
 # esps DISK TYPE: their UUIDs. Those of other disks and clones are never mounted, because a guest may use them.
@@ -54,13 +62,14 @@ esps() {
 
 # Without proxmox-boot-tool, the boot loader reads the kernels from the root file system.
 plain_loaders() {
+    mirrored_esp
     for disk in $disks; do
         if [ -d "$r/sys/firmware/efi" ]; then
             for uuid in $(esps "$disk" "$1"); do
                 boot_partitions | grep -qxF "$uuid" || echo "plain $uuid $(on_partition "$uuid" plain_state)"
             done
         elif head -c 512 "$r$disk" | grep -qa GRUB; then
-            echo "boot_sector $disk"
+            echo "loader_on $disk"
         fi
     done
 }

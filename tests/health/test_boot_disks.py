@@ -134,8 +134,11 @@ async def test_a_plain_grub_boots_btrfs_and_mdadm(tmp_path, filesystem):
     [worse] = await concerns(node)
     node.put("dev/sda", "GRUB \0Geom")
     assert (await concerns(node))[0].facts < worse.facts
-    assert await repair(node) == ["format b", "init b grub"]
+    assert await repair(node) == [], "proxmox-boot-tool would write no more pins to the menu of sda"
+    node.put("dev/sdb", "GRUB \0Geom")
+    assert await concerns(node) == []
 
+    partition(node, "b", filesystem="vfat", uuid="b0b0-0000")
     for name in ("sys/firmware/efi/systab", "dev/disk/by-uuid/b0b0-0000/EFI/proxmox/grubx64.efi"):
         node.put(name, "")
     partition(node, "f", filesystem="vfat", uuid="f0f0-0000")  # A guest has this disk.
@@ -143,6 +146,28 @@ async def test_a_plain_grub_boots_btrfs_and_mdadm(tmp_path, filesystem):
     assert "only /dev/sdb" in (await concerns(node))[0].message, "UEFI ignores the boot sector"
     partition(node, "a", filesystem="vfat", uuid="a0a0-0000")
     node.put("dev/disk/by-uuid/a0a0-0000/EFI/proxmox/grubx64.efi", "")
+    assert await concerns(node) == []
+
+
+async def test_mdadm_can_mirror_the_boot_partition_too(tmp_path):
+    node = await node_with(tmp_path, "a b", "", "ext4")
+    node.put("sys/block/md0/md/level", "raid1\n")
+    node.put("sys/firmware/efi/systab", "")
+    for disk in "ab":
+        partition(node, disk, filesystem="linux_raid_member", uuid="79")
+    assert await repair(node) == []
+    node.put("boot/efi/EFI/debian/grubx64.efi", "")
+    assert await concerns(node) == []
+
+
+@pytest.mark.parametrize("loader", ["ZBM/VMLINUZ.EFI", "zbm/zfsbootmenu.EFI", "refind/refind_x64.efi"])
+async def test_another_boot_loader_counts_and_is_not_overwritten(tmp_path, loader):
+    node = await node_with(tmp_path, MIRROR, "")
+    node.put("sys/firmware/efi/systab", "")
+    for disk in "ab":
+        assert await repair(node) == []
+        partition(node, disk, filesystem="vfat", uuid=f"{disk}000-0000")
+        node.put(f"dev/disk/by-uuid/{disk}000-0000/EFI/{loader}", "")
     assert await concerns(node) == []
 
 
