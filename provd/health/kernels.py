@@ -19,6 +19,8 @@ PINNED, OLD = "pinned_kernel", "old_kernels"
 MANY = 5
 ROOM = {PACKAGES: RESERVE + (2 << 30), BOOT: 2 * KERNEL_BYTES}
 """The bytes for two more kernels, so that the advice comes before an update is refused."""
+AMPLE = {path: 5 * room for path, room in ROOM.items()}
+"""With so much room, even many old kernels do no harm. Most nodes that have run for a year have them."""
 
 
 def of_kernels(db: Db) -> tuple[Finding, ...]:
@@ -66,7 +68,7 @@ def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Concern:
 def of_old_kernels(host: Host, found: Updates) -> Iterator[Concern]:
     count = len(found.old_kernels)
     tight = [one for one in found.space if one.free < ROOM.get(one.path, 0)]
-    if count < (1 if tight else MANY):
+    if count < (1 if tight else MANY) or all(one.free >= AMPLE.get(one.path, 0) for one in found.space):
         return
     room = f", and only {size(tight[0].free)} free in {tight[0].path}" if tight else ""
     advice = "Each update by provd removes old kernels, also without a restart."

@@ -8,7 +8,7 @@ from deploy.lab.machine.kernels import FIRST_KERNEL as OLD
 from deploy.lab.machine.kernels import NEW_KERNEL as NEW
 from preflight.test_checks import GOOD
 from provd.domain.cluster.kernels import Kernel, Pin
-from provd.domain.cluster.updates import Package, UpdateReport, Updates
+from provd.domain.cluster.updates import Package, Space, UpdateReport, Updates
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.health.concerns import Unseen
@@ -82,6 +82,8 @@ async def test_a_pinned_node_is_not_up_to_date(parts):
     ("changes", "count", "is_concern"),
     [
         ({}, 5, True),
+        ({"space": (Space("/usr", "1", 80 << 30), Space("/boot", "1", 80 << 30))}, 5, False),
+        ({"space": (Space("/usr", "1", 80 << 30), Space("/boot", "2", 1 << 30))}, 5, True),
         ({"previous_kernel": "6.8.12-3-pve"}, 4, False),
         ({"kernel": "6.1.0-1-pve"}, 0, False),
         ({"next_kernel": ""}, 0, False),
@@ -92,5 +94,6 @@ async def test_a_pinned_node_is_not_up_to_date(parts):
 )
 def test_a_node_that_never_restarts_gets_early_advice(changes, count, is_concern):
     installed = tuple(Kernel(f"6.8.12-{number}-pve", ("package",)) for number in range(1, 9))
-    found = evolve(Updates(kernel="6.8.12-1-pve", next_kernel="6.8.12-8-pve", kernels=installed), **changes)
+    found = Updates(kernel="6.8.12-1-pve", next_kernel="6.8.12-8-pve", kernels=installed)
+    found = evolve(found, **{"space": (Space("/usr", "1", 8 << 30),), **changes})
     assert (len(found.old_kernels), any(of_old_kernels(GOOD.host, found))) == (count, is_concern)
