@@ -22,7 +22,7 @@ from provd.preflight.preflight import PreflightReport
 from provd.preflight.protection import runs_provd
 from provd.updates.boot.checks import check_next_boot
 from provd.updates.boot.facts import read_next_boot
-from provd.updates.checks import FINISH_PACKAGES, check_updates
+from provd.updates.checks import apt_advice, check_updates
 from provd.updates.kernels.pins import check_unpin
 from provd.updates.pending import READ_SECONDS, PendingUpdates
 
@@ -88,7 +88,7 @@ class MemberChecks:
         found = _with(found, self.pending.check_kernel(found.facts.name, evolve(found.updates, packages=())))
         if found.updates.is_unfinished:
             message = f"dpkg has not finished an installation on {found.facts.name}."
-            found = _with(found, [impossible("packages", message, advice=FINISH_PACKAGES)])
+            found = _with(found, [impossible("packages", message, advice=apt_advice(found.updates))])
         return found if found.report.blockers else await self._restart(found)
 
     async def restart_now(

@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from provd.domain.checks import Check, impossible, ok, unknown, warning
 from provd.domain.cluster.updates import Obstacle, Updates
 from provd.domain.text.wording import listed, size
+from provd.updates.kernels.remove import FINISH_REMOVAL
 
 ESSENTIAL = ("proxmox-ve", "pve-manager", "pve-cluster")
 RELEASES = {
@@ -90,7 +91,7 @@ def _repositories(name: str, found: Updates) -> Check:
 
 def _plan(name: str, found: Updates) -> Iterator[Check]:
     if errors := "; ".join(found.apt_errors):
-        yield impossible("packages", f"apt cannot update {name}: {errors}.", advice=_apt_advice(found))
+        yield impossible("packages", f"apt cannot update {name}: {errors}.", advice=apt_advice(found))
         return
     removed = [one.name for one in found.packages if not one.new]
     evidence = ", ".join(str(one) for one in found.packages if one.new)
@@ -120,13 +121,15 @@ def _plan(name: str, found: Updates) -> Iterator[Check]:
         )
 
 
-def _apt_advice(found: Updates) -> str:
+def apt_advice(found: Updates) -> str:
     older = ", ".join(str(one) for one in found.packages if one.is_downgrade)
     if older and not found.is_unfinished:
         return (
             f"A pin makes apt downgrade {older}, which provd never does. Change the pin in "
             "/etc/apt/preferences.d, or downgrade by hand with `apt-get install --no-remove PACKAGE=VERSION`."
         )
+    if found.has_half_purged_kernel:  # The repositories may no longer have it for a reinstallation.
+        return f"{FINISH_REMOVAL}."
     return FINISH_PACKAGES
 
 

@@ -10,7 +10,7 @@ from provd.domain.cluster.updates import Package, Space, Updates
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.ssh import Completed
-from provd.updates.kernels.installed import parse_kernels
+from provd.updates.kernels.installed import has_half_purged, parse_kernels
 
 _INSTALLED = re.compile(r"Inst (\S+) (?:\[(\S+)\] )?\((\S+) ")
 _REMOVED = re.compile(r"Remv (\S+)(?: \[(\S+)\])?")
@@ -53,6 +53,7 @@ def parse_updates(done: Completed) -> Updates:
         repository_errors=_errors(found["repository_error"]),
         apt_errors=errors,
         is_unfinished=bool(found["unfinished"]),
+        has_half_purged_kernel=has_half_purged(found),
         has_pve_repository=any(name.startswith("pve") for name in found["component"]),
         kernel=one_line("".join(found["kernel"])),
         next_kernel=one_line(chosen.removeprefix("-")),

@@ -19,6 +19,7 @@ from provd.store import steps
 from provd.store.cluster import updates
 from provd.store.database import now
 from provd.updates import commands
+from provd.updates.checks import check_obstacle
 from provd.updates.kernels import remove
 from provd.updates.replies import parse_updates
 from tiers import needs
@@ -124,6 +125,8 @@ async def test_a_failure_is_a_warning_whose_advice_works(parts, node):
     hook = node.put("hook-fails", "")
     said = await REMOVE_KERNELS.do(await operation_on(parts, node))
     assert ("could not remove" in said, image(1) in said) == (True, True)
+
+    assert remove.FINISH_REMOVAL in check_obstacle("pve1", await node.report()).advice
 
     hook.unlink()
     audit, purge = re.findall(r"`(.+?)`", remove.FINISH_REMOVAL)

@@ -96,6 +96,7 @@ class Updates:
     """Why there is no plan, or why dpkg cannot follow it."""
     is_unfinished: bool = False
     """dpkg has stopped in the middle of an installation."""
+    has_half_purged_kernel: bool = False
     has_pve_repository: bool = True
     kernel: str = ""
     """The one that runs."""

@@ -14,6 +14,11 @@ _RELEASE = re.compile(r"\d+\.\d+\.\d+-\d+(?:-bpo\d+)?-pve", re.ASCII)
 _PACKAGE = re.compile(rf"(?:proxmox|pve)-(kernel|headers)-({_RELEASE.pattern})(?:-signed)?", re.ASCII)
 
 
+def has_half_purged(found: Mapping[str, Sequence[str]]) -> bool:
+    """dpkg shows `p` for what it should purge, then `H` for half installed or `F` for half configured."""
+    return any(line.startswith(("pH", "pF")) for line in found["kernel_package"])
+
+
 def parse_kernels(found: Mapping[str, Sequence[str]]) -> Iterator[Kernel]:
     wanted = set(_RELEASE.findall(" ".join([*found["pin"], *found["wanted"]])))
     packages, with_image = defaultdict[str, list[str]](list), set[str]()
