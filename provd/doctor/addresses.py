@@ -15,6 +15,7 @@ import trio
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.checks import Check, Result, blocked, ok, unknown, warning
 from provd.domain.hosts import CLOCK_WRONG
+from provd.domain.text.wording import duration
 from provd.system.http_client import HTTPError, InvalidURL, describe_failure, find_mismatch, open_client
 
 HEALTH = "/healthz"
@@ -153,7 +154,7 @@ async def check_member(section: ProxmoxSection, now: datetime) -> Sequence[Check
 
 def judge_clock(ahead: float, node: str) -> Check:
     sentence = (
-        f"The clock of this machine is {abs(ahead):.0f} s {'ahead of' if ahead > 0 else 'behind'} {node}."
+        f"The clock of this machine is {duration(abs(ahead))} {'ahead of' if ahead > 0 else 'behind'} {node}."
     )
     advice = (
         "Synchronize both: run `timedatectl set-ntp true` here and `systemctl restart chrony` on the node. "

@@ -28,6 +28,6 @@ async def test_a_wrong_url_and_a_wrong_clock(tmp_path: Path) -> None:
                 await trio.sleep(0.01)
         nursery.cancel_scope.cancel()
     assert checks.clock.result is Result.BLOCKED
-    assert "3600 s behind the cluster" in checks.clock.message
+    assert "60 min behind the cluster" in checks.clock.message
     assert checks.public_url.result is Result.WARNING
     assert "server.public_url" in checks.public_url.advice
