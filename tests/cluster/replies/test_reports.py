@@ -55,7 +55,7 @@ async def test_a_gap_or_a_failure_is_refused(read, whole, gap):
         (read_management, "", 1),
         (read_management, "iface vmbr0 inet static\n address \n gateway 10.0.0.1\n", 0),
         (lambda run: list_copies(Mock(run=run)), "", 1),
-        (lambda run: put_copy(Mock(run=run), None, None), " 4096\n", 0),
+        (lambda run: put_copy(Mock(run=run), None), " 4096\n", 0),
     ],
 )
 async def test_no_value_is_made_up(read, text, status):
