@@ -99,7 +99,10 @@ def due_in(duty: Duty, record: Record, at: datetime) -> timedelta:
     """Zero: it is due. An attempt in the future means that the clock was set back."""
     if record.tried_at is None or record.tried_at > at:
         return timedelta()
-    return max(timedelta(), record.tried_at + (duty.retry if record.failures else duty.every) - at)
+    pause, half = duty.retry if record.failures else duty.every, duty.catch_up / 2
+    if record.late_since is not None and record.late_since <= record.tried_at < record.late_since + half:
+        pause = min(pause, half)  # After a long stop, a single failure is no alarm.
+    return max(timedelta(), record.tried_at + pause - at)
 
 
 def judge(duty: Duty, subject: str, record: Record, at: datetime, excuse: str = "") -> Standing:

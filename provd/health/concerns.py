@@ -3,11 +3,11 @@
 from collections.abc import Collection, Iterator
 from datetime import timedelta
 
-from attrs import field, frozen
+from attrs import evolve, field, frozen
 
 from provd.domain.activity import Event
 from provd.domain.checks import Check
-from provd.domain.health import Contact, Reading, Status
+from provd.domain.health import Contact, NodeState, Reading, Status, health_of
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.health.nodes import NodeReport
@@ -50,6 +50,8 @@ class Concern:
     """Notifies its beginning. None: whoever has noticed it notifies it."""
     grace: timedelta = timedelta(minutes=5)
     """It is shown at once, and notified when it has lasted this long."""
+    grace_if_worse: timedelta | None = None
+    """None: the same."""
 
     @subject.default
     def _hostname(self) -> str:
@@ -68,7 +70,8 @@ class Concern:
 class Unseen:
     """provd cannot tell now whether a concern exists. It is not shown, and neither begins nor ends."""
 
-    name: str
+    name: str | None
+    """None: all concerns."""
     subject: str | None = None
     """None: all concerns of this name."""
 
@@ -108,7 +111,9 @@ def lacks_only_quorum(readings: Collection[Reading]) -> bool:
 
 def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
     """The failure of an operation explains more than the absence of its node, so that one is left out."""
-    troubled = [one for one in reports if one.health.is_trouble]
+    troubled = [one for one in map(_despite_maintenance, reports) if one.health.is_trouble]
+    # Worse trouble can take the place of this concern.
+    yield from (Unseen(name=Status.UNKNOWN, subject=one.name) for one in reports if one.reading.pools_error)
     for contact in (Contact.SILENT, Contact.UNKNOWN):
         if len(alike := [one for one in troubled if one.reading.contact is contact]) > 1:
             yield _of_all(alike)
@@ -132,6 +137,13 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
         yield Concern(name="quorum", message=message, action=CHECK_CLUSTER, is_urgent=True, event=event)
     elif readings and not any(one.contact is Contact.ONLINE and one.quorate for one in readings):
         yield Unseen(name="quorum")
+
+
+def _despite_maintenance(report: NodeReport) -> NodeReport:
+    """A maintenance explains that a node is off, but no trouble with its pools."""
+    if report.health.status is Status.MAINTENANCE and report.reading.contact is Contact.ONLINE:
+        return evolve(report, health=health_of(NodeState(name=report.name, reading=report.reading)))
+    return report
 
 
 def outdated(reason: str) -> Concern:

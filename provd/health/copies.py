@@ -9,13 +9,14 @@ from provd.domain.activity import Event
 from provd.domain.checks import Check
 from provd.health.concerns import Action, Concern, Finding, Unseen
 from provd.recovery.recovery import Recovery
-from provd.recovery.survival import check_copies, overdue
+from provd.recovery.survival import check_copies, is_recent, overdue
 from provd.store.database import now
+from provd.store.recovery.recovery import Kind
 
 NAME = "recovery"
 OPEN = Action(label="Open Recovery", href="/recovery", command="provd recovery status")
 GRACE = timedelta(minutes=40)
-"""provd tries twice more in this time, so the restart of a NAS is no alarm."""
+"""provd tries twice more in this time, so the restart of a node is no alarm."""
 
 
 def of_copies(recovery: Recovery) -> Iterator[Finding]:
@@ -45,7 +46,9 @@ def _gaps(recovery: Recovery) -> Iterator[Finding]:
         yield evolve(_concern(check, "overdue", Event.RECOVERY_OVERDUE), facts=failing)
         yield Unseen(name=NAME, subject="failing")
     elif failing:
-        yield evolve(_concern(check, "failing", Event.CONCERN_BEGAN), facts=failing)
+        # A NAS may sleep each night, and gets its copy when it wakes.
+        lasting = failing - {one.name for one in places if one.kind is Kind.DIRECTORY and is_recent(one, at)}
+        yield evolve(_concern(check, "failing", Event.CONCERN_BEGAN if lasting else None), facts=lasting)
 
 
 def _concern(check: Check, subject: str = "", event: Event | None = None) -> Concern:

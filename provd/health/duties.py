@@ -3,16 +3,22 @@
 from collections.abc import Collection, Iterator, Mapping
 from datetime import datetime, timedelta
 
+from attrs import evolve
+
 from provd.domain.activity import Event
 from provd.domain.checks import Check, blocked
 from provd.domain.duties import Standing, Verdict
+from provd.domain.health import Status
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation
-from provd.health.concerns import Action, Concern, Finding, Unseen
+from provd.health.concerns import CHECK_CLUSTER, Action, Concern, Finding, Unseen
+from provd.health.nodes import NodeReport
 
 COMMON_CAUSES = ("threads", "database")
 """These concerns stop nearly all other duties."""
 LONGEST_OPERATION = timedelta(days=2)
+LONG_COVERED = timedelta(days=1)
+"""If work has been late for so long without an alarm, another concern has named the cause."""
 
 
 def of_duties(
@@ -38,10 +44,12 @@ def of_duties(
         yield _concern(one, by_name)
 
 
-def of_operations(active: Collection[Operation], nodes: Collection[str], at: datetime) -> Iterator[Concern]:
+def of_operations(active: Collection[Operation], nodes: Collection[str], at: datetime) -> Iterator[Finding]:
     """An operation excuses the duties of its node, so it must not last for ever in silence."""
     for one in active:
-        if one.hostname in nodes and not one.paused and at - one.started_at >= LONGEST_OPERATION:
+        if one.paused:
+            yield Unseen(name="stalled", subject=one.hostname)
+        elif one.hostname in nodes and at - one.started_at >= LONGEST_OPERATION:
             # Without a host, because concerns of a busy host are not notified.
             yield Concern(
                 name="stalled",
@@ -54,6 +62,23 @@ def of_operations(active: Collection[Operation], nodes: Collection[str], at: dat
                     command=f"provd operation show {one.id}",
                     advice="Give it what it waits for, or cancel it.",
                 ),
+                grace=timedelta(hours=1),
+            )
+
+
+def of_maintenance(reports: Collection[NodeReport], at: datetime) -> Iterator[Concern]:
+    """Nothing else reports a node that dies in a maintenance, or that the owner forgets there."""
+    for one in reports:
+        since = one.reading.away_since
+        if one.health.status is Status.MAINTENANCE and since is not None and at - since >= LONGEST_OPERATION:
+            yield Concern(
+                name="long_maintenance",
+                subject=one.name,
+                message=f"{one.name} is in maintenance, and has not been online since {since:%Y-%m-%d}. "
+                "provd neither saves nor checks it meanwhile.",
+                action=evolve(CHECK_CLUSTER, advice="Start it, or accept this if it is a spare."),
+                host=one.host,
+                can_accept=True,
                 grace=timedelta(hours=1),
             )
 
@@ -79,7 +104,7 @@ def _concern(standing: Standing, hosts: Mapping[str, Host]) -> Concern:
         command=duty.command.format(subject=subject),
         advice=duty.advice.format(subject=subject),
     )
-    return Concern(
+    concern = Concern(
         name=duty.name,
         subject=subject,
         message=standing.gap,
@@ -90,3 +115,8 @@ def _concern(standing: Standing, hosts: Mapping[str, Host]) -> Concern:
         can_accept=duty.can_accept,
         event=duty.event,
     )
+    late_since, tried_at = standing.record.late_since, standing.record.tried_at
+    if late_since is not None and tried_at is not None and tried_at - late_since >= LONG_COVERED:
+        # That concern has ended, or a short outage hides it. The next attempt decides.
+        return evolve(concern, grace=concern.grace + duty.retry + duty.deadline)
+    return concern

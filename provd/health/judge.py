@@ -74,7 +74,7 @@ class Judge:
             alarms, notes = dict(self._alarms), []
             for (key, turn), since in tuple(self._since.items()):
                 is_bad = turn in (Turn.BEGINS, Turn.WORSE)
-                if at - since < (concerns[key].grace.total_seconds() if is_bad else SETTLE_SECONDS):
+                if at - since < (_grace_seconds(concerns[key], turn) if is_bad else SETTLE_SECONDS):
                     continue
                 del self._since[key, turn]
                 if turn is Turn.ENDS:
@@ -109,7 +109,7 @@ class Judge:
             node = reports.get(alarm.hostname)
             if node and (node.reading.contact is not Contact.ONLINE or node.health.status in _AT_WORK):
                 continue
-            if any(one.name == alarm.name and one.subject in (None, alarm.subject) for one in unseen):
+            if any(one.name in (None, alarm.name) and one.subject in (None, alarm.subject) for one in unseen):
                 continue
             if key not in concerns:
                 yield key, Turn.ENDS
@@ -187,6 +187,12 @@ def _write(alarms: Mapping[str, Alarm], notes: Sequence[NewActivity], change: Ch
     notifications.replace_alarms(change.db, alarms)
     for note in notes:
         change.note(note)
+
+
+def _grace_seconds(concern: Concern, turn: Turn) -> float:
+    if turn is Turn.WORSE and concern.grace_if_worse is not None:
+        return concern.grace_if_worse.total_seconds()
+    return concern.grace.total_seconds()
 
 
 def _explains_trouble(node: NodeReport) -> bool:

@@ -25,6 +25,7 @@ TASKS = Duty(
     done="run all its background tasks without errors",
     every=timedelta(minutes=10),
     overdue_after=timedelta(days=1),
+    covered_by=("search",),
 )
 
 

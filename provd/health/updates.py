@@ -1,5 +1,6 @@
 """The nodes that get no updates. Those with the same cause share a concern."""
 
+import re
 from collections import defaultdict
 from collections.abc import Collection, Iterator, Mapping
 from datetime import datetime, timedelta
@@ -20,6 +21,10 @@ PATIENCE: Mapping[Obstacle, timedelta] = {
     Obstacle.APT: timedelta(hours=1),
 }
 """A mirror can be down for a day, and apt reports errors while the owner installs something."""
+PATIENCE_IF_WORSE = timedelta(hours=13)
+"""provd asks three times meanwhile."""
+
+_REPOSITORY = re.compile(r"https?://[^\s']+?(?=/dists/|[\s']|$)")
 
 
 def of_updates(reports: Collection[NodeReport]) -> Iterator[Finding]:
@@ -41,21 +46,31 @@ def of_updates(reports: Collection[NodeReport]) -> Iterator[Finding]:
 
 
 def _no_updates(obstacle: Obstacle, nodes: Mapping[str, Updates]) -> Concern:
-    check = check_obstacle(*next(iter(nodes.items())))
+    worst, found = max(nodes.items(), key=lambda one: len(_failing(one[1])))
+    checks = [check_obstacle(worst, found)]
+    if found.repository_errors and found.apt_errors:
+        checks.append(check_obstacle(worst, evolve(found, repository_errors=())))
     return Concern(
         name="no_updates",
         subject=obstacle,
-        message=f"{listed(list(nodes))} cannot get all updates. {check.message}",
+        message=f"{listed(list(nodes))} cannot get all updates. {' '.join(one.message for one in checks)}",
         action=Action(
             label="Check for updates",
             href="/cluster#updates",
             command="provd cluster updates --refresh",
-            advice=check.advice,
+            advice=" ".join(one.advice for one in checks),
         ),
-        facts=frozenset(nodes),
+        facts=frozenset(nodes) | {f"{name} {part}" for name, one in nodes.items() for part in _failing(one)},
         can_accept=True,
         grace=timedelta(hours=1),
+        grace_if_worse=PATIENCE_IF_WORSE,
     )
+
+
+def _failing(found: Updates) -> set[str]:
+    """Whoever accepts one dead repository still has to hear of the next."""
+    repositories = {url for error in found.repository_errors for url in _REPOSITORY.findall(error)}
+    return repositories | ({"apt"} if found.apt_errors else set())
 
 
 def of_support(reports: Collection[NodeReport], at: datetime) -> Iterator[Finding]:

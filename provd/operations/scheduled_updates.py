@@ -27,13 +27,14 @@ from provd.domain.cluster.schedule import (
 from provd.domain.cluster.updates import Updates
 from provd.domain.duties import Duty
 from provd.domain.errors import Conflict, ProvdError, StoreUnavailable
+from provd.domain.health import Contact
 from provd.domain.hosts import Host
 from provd.domain.operations import Kind
 from provd.operations.renew_cluster import ClusterRenewer, Scheduled
 from provd.operations.start_update import ClusterUpdateRequest
 from provd.preflight.preflight import BlockedByChecks
 from provd.store import operations
-from provd.store.cluster import renewals
+from provd.store.cluster import node_readings, renewals
 from provd.store.cluster import schedule as stored
 from provd.store.database import Db, now
 from provd.store.duties.roster import Assignment
@@ -142,7 +143,10 @@ class UpdateScheduler:
         await self.fleet.duties.report(SCHEDULE, error=error, began=at)
 
     def _are_current(self, window: Opening) -> bool:
-        found = [self.pending.last(host) for host in self.pending.members()]
+        """A node that is off is a concern of its own, and each window names it."""
+        readings = self.fleet.store.read_cached(node_readings.everyone)
+        off = {name for name, one in readings.items() if one.contact is Contact.OFFLINE}
+        found = [self.pending.last(host) for host in self.pending.members() if host.hostname not in off]
         return bool(found) and all(
             one and one.at >= window.opens_at and is_current(one.updates) for one in found
         )

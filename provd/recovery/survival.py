@@ -62,6 +62,8 @@ def overdue(state: State, places: Sequence[Place], at: datetime) -> str:
 
 
 def _is_fresh(place: Place, at: datetime) -> bool:
-    return (
-        place.is_elsewhere and place.taken_at is not None and abs(at - place.taken_at) <= TOO_OLD[place.kind]
-    )
+    return place.is_elsewhere and is_recent(place, at)
+
+
+def is_recent(place: Place, at: datetime) -> bool:
+    return place.taken_at is not None and abs(at - place.taken_at) <= TOO_OLD[place.kind]

@@ -22,6 +22,7 @@ from provd.store.recovery.recovery import Kind, Place
         (1, {}, False, {}),
         (1, {"problem": "off", "is_offline": True}, False, {"recovery": None}),
         (1, {"problem": "hangs"}, False, {"recovery:failing": Event.CONCERN_BEGAN}),
+        (1, {"problem": "sleeps", "kind": Kind.DIRECTORY}, False, {"recovery:failing": None}),
         (3, {"problem": "hangs"}, False, {"recovery:overdue": Event.RECOVERY_OVERDUE}),
         (3, {}, True, {"recovery:outdated": Event.CONCERN_BEGAN}),
     ],
@@ -33,7 +34,7 @@ def test_one_cause_is_one_concern(tmp_path, days, place, is_outdated, expected):
     copies = SimpleNamespace(
         key=object(),
         state=evolve(state, newer={"pve1": [file_name(at, "0123abcd")]} if is_outdated else {}),
-        places=[Place(name="pve1", kind=Kind.NODE, taken_at=at, is_elsewhere=True, **place)],
+        places=[evolve(Place(name="pve1", kind=Kind.NODE, taken_at=at, is_elsewhere=True), **place)],
         lockout=SimpleNamespace(is_locked_out=False),
         contents=SimpleNamespace(access=SimpleNamespace(exists=True, is_lost=False)),
     )

@@ -16,6 +16,7 @@ from provd.domain.cluster.renewal import Window
 from provd.domain.cluster.schedule import Schedule, Weekday
 from provd.domain.cluster.updates import Outlook, Package, UpdateReport, Updates
 from provd.domain.errors import Reason
+from provd.domain.health import Contact, Reading
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.notifications import TOPICS
 from provd.domain.operations import Kind, Outcome
@@ -28,8 +29,8 @@ from provd.preflight.preflight import PreflightReport
 from provd.preflight.protection import Protection
 from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
+from provd.store.cluster import node_readings, updates
 from provd.store.cluster import schedule as stored
-from provd.store.cluster import updates
 from provd.store.host_changes import Fleet
 
 HOUR, DAY, WEEK = 3600, 24 * 3600, 7 * 24 * 3600
@@ -235,6 +236,15 @@ async def test_a_missed_window_is_overdue_until_it_is_made_up_for(lab, autojump_
         await lab.ask_all(lab.hosts)
     await lab.run_until(WEEK + DAY if remedy == "the next window" else 3 * DAY)
     assert gap() <= timedelta(hours=1)
+
+
+async def test_a_spare_that_is_off_does_not_make_the_schedule_overdue(lab, autojump_clock):
+    lab.found, lab.offline = Updates(), ("pve1",)
+    readings = {"pve1": Reading(contact=Contact.OFFLINE)}
+    await lab.store.write(lambda db: node_readings.replace_all(db, readings))
+    await lab.run_until(8 * HOUR)
+    assert "pve1" in lab.notified[-1]
+    assert lab.fleet.duties.record(scheduled_updates.SCHEDULE).error == ""
 
 
 @pytest.fixture

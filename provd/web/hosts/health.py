@@ -18,9 +18,10 @@ from provd.health.boot_disks import of_boot_disks
 from provd.health.clock import of_clock
 from provd.health.concerns import CHECK_PROVD, Action, Concern, Finding, Unseen, on_page
 from provd.health.copies import of_copies
-from provd.health.duties import of_duties, of_operations
+from provd.health.duties import of_duties, of_maintenance, of_operations
 from provd.health.kernels import of_kernels
 from provd.health.qdevice import of_qdevice
+from provd.health.search import search
 from provd.health.updates import of_support, of_updates
 from provd.store import hosts, operations
 from provd.store.cluster import guest_tasks
@@ -124,26 +125,26 @@ def cluster_health_view(parts: Parts, found: Sequence[Concern]) -> ClusterHealth
 
 
 def findings_of(parts: Parts) -> list[Finding]:
-    found = _conditions(parts)
-    return [
-        *found,
-        *of_duties(parts.fleet.duties.standings(), parts.store.read_cached(hosts.everyone), found),
-    ]
-
-
-def _conditions(parts: Parts) -> list[Finding]:
-    unsaved = parts.node_watch.unsaved
-    return [
-        *([concerns.outdated(unsaved)] if unsaved is not None else []),
-        *concerns.of_nodes(parts.node_watch.reports().values()),
-        *_of_working_nodes(parts),
-        *_of_hosts(parts),
-        *parts.store.read_cached(of_kernels),
-        *of_operations(parts.store.read_cached(operations.active), parts.node_watch.reports(), now()),
-        *_of_own_data(parts),
-        *of_clock(readiness.clock(parts), is_compared=parts.background_checks.clock_compared_at is not None),
-        *of_copies(parts.recovery),
-    ]
+    read, watch = parts.store.read_cached, parts.node_watch
+    reports, last = watch.reports(), watch.monitor.last
+    is_compared = parts.background_checks.clock_compared_at is not None
+    return search(
+        parts.fleet,
+        lambda _: [concerns.outdated(watch.unsaved)] if watch.unsaved is not None else [],
+        lambda _: concerns.of_nodes(reports.values()),
+        lambda _: of_qdevice(reports.values(), last.survey if last is not None else None),
+        lambda _: of_boot_disks(reports.values()),
+        lambda _: of_updates(reports.values()),
+        lambda _: of_support(reports.values(), now()),
+        lambda _: _of_hosts(parts),
+        lambda _: read(of_kernels),
+        lambda _: of_operations(read(operations.active), reports, now()),
+        lambda _: of_maintenance(reports.values(), now()),
+        lambda _: _of_own_data(parts),
+        lambda _: of_clock(readiness.clock(parts), is_compared=is_compared),
+        lambda _: of_copies(parts.recovery),
+        lambda others: of_duties(parts.fleet.duties.standings(), read(hosts.everyone), others),
+    )
 
 
 def concerns_of(parts: Parts) -> list[Concern]:
@@ -166,14 +167,6 @@ def as_check(concern: Concern) -> Check:
     if concern.check is not None:
         return concern.check
     return warning(concern.name, concern.message, advice=concern.action.in_words)
-
-
-def _of_working_nodes(parts: Parts) -> Iterator[Finding]:
-    reports, last = parts.node_watch.reports().values(), parts.node_watch.monitor.last
-    yield from of_qdevice(reports, last.survey if last is not None else None)
-    yield from of_boot_disks(reports)
-    yield from of_updates(reports)
-    yield from of_support(reports, now())
 
 
 def _of_hosts(parts: Parts) -> Iterator[Finding]:
