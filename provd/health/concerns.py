@@ -6,6 +6,7 @@ from datetime import timedelta
 from attrs import evolve, field, frozen
 
 from provd.domain.activity import Event
+from provd.domain.alarms import Alarm
 from provd.domain.checks import Check
 from provd.domain.health import Contact, NodeState, Reading, Status, health_of
 from provd.domain.hosts import Host
@@ -74,6 +75,12 @@ class Unseen:
     """None: all concerns."""
     subject: str | None = None
     """None: all concerns of this name."""
+    fact: str | None = None
+    """Only a concern that was notified with this fact."""
+
+    def hides(self, alarm: Alarm) -> bool:
+        is_meant = self.name in (None, alarm.name) and self.subject in (None, alarm.subject)
+        return is_meant and (self.fact is None or self.fact in alarm.facts)
 
 
 Finding = Concern | Unseen

@@ -23,6 +23,9 @@ def of_copies(recovery: Recovery) -> Iterator[Finding]:
     """Without a cluster or a directory, provd has no place for copies and no saved settings to lose."""
     copies, check = recovery.copies, recovery.check()
     state, has_cluster = copies.state, copies.contents.access.exists
+    yield from (
+        Unseen(name=NAME, subject="failing", fact=one.name) for one in copies.places if one.is_offline
+    )
     if check is None:
         return
     if copies.lockout.is_locked_out:  # It has an event of its own.

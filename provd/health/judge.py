@@ -109,7 +109,7 @@ class Judge:
             node = reports.get(alarm.hostname)
             if node and (node.reading.contact is not Contact.ONLINE or node.health.status in _AT_WORK):
                 continue
-            if any(one.name in (None, alarm.name) and one.subject in (None, alarm.subject) for one in unseen):
+            if any(one.hides(alarm) for one in unseen):
                 continue
             if key not in concerns:
                 yield key, Turn.ENDS

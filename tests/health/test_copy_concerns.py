@@ -6,6 +6,7 @@ from types import SimpleNamespace
 import pytest
 from attrs import evolve
 
+from health.test_judge import lab as lab
 from provd.domain.activity import Event
 from provd.health.concerns import Concern
 from provd.health.copies import of_copies
@@ -28,6 +29,20 @@ from provd.store.recovery.recovery import Kind, Place
     ],
 )
 def test_one_cause_is_one_concern(tmp_path, days, place, is_outdated, expected):
+    parts = recovery_with(tmp_path, days, place, is_outdated)
+    assert {one.id: one.event for one in of_copies(parts) if isinstance(one, Concern)} == expected
+
+
+async def test_a_failing_node_that_goes_offline_is_not_solved(tmp_path, lab, mock_clock):
+    async def told(**place):
+        return await lab.lasts(*of_copies(recovery_with(tmp_path, 1, place)), minutes=45)
+
+    assert await told(problem="full") == [Event.CONCERN_BEGAN]
+    assert await told(problem="off", is_offline=True) == []
+    assert await told(name="spare", problem="off", is_offline=True) == [Event.CONCERN_ENDED]
+
+
+def recovery_with(tmp_path, days, place, is_outdated=False):
     with open_store(tmp_path / "provd.db") as store:
         state = store.read(recovery.state)
     at = now() - timedelta(days=days)
@@ -38,5 +53,4 @@ def test_one_cause_is_one_concern(tmp_path, days, place, is_outdated, expected):
         lockout=SimpleNamespace(is_locked_out=False),
         contents=SimpleNamespace(access=SimpleNamespace(exists=True, is_lost=False)),
     )
-    parts = Recovery(copies=copies, search=None, restorer=None, handover=SimpleNamespace(is_owed=False))
-    assert {one.id: one.event for one in of_copies(parts) if isinstance(one, Concern)} == expected
+    return Recovery(copies=copies, search=None, restorer=None, handover=SimpleNamespace(is_owed=False))
