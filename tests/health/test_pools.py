@@ -4,7 +4,9 @@ import pytest
 
 from fake_root import FakeRoot
 from provd.domain.errors import ClusterFailed
+from provd.domain.health import QDevice, Vote
 from provd.health.pools import COMMAND, parse_degraded
+from provd.health.qdevice import parse_qdevice
 from provd.system.ssh import Completed
 
 BTRFS = "sys/fs/btrfs/5e1f/devinfo"
@@ -44,3 +46,22 @@ async def test_a_state_that_cannot_be_read_is_not_whole(tmp_path):
         parse_degraded(await FakeRoot(tmp_path).run(COMMAND))
     with pytest.raises(ClusterFailed):
         parse_degraded(Completed(exit_status=0, stdout="", stderr=""))
+
+
+@pytest.mark.parametrize(
+    ("row", "vote"),
+    [
+        ("2 1 A,V,NMW pve2 (local)", Vote.CAST),
+        ("2 1 A,NV,NMW pve2 (local)", Vote.WITHHELD),
+        ("2 1 NA,NV,NMW pve2 (local)", Vote.WITHHELD),
+        ("2 1 NR pve2 (local)", Vote.STOPPED),
+        ("2 1 pve2 (local)", Vote.STOPPED),
+        ("", Vote.UNKNOWN),
+    ],
+)
+async def test_the_same_login_reads_the_vote_of_the_qdevice(tmp_path, row, vote):
+    root = FakeRoot(tmp_path)
+    device = "device {\n net {\n algorithm: lms\n host: 192.0.2.13\n }\n}\n"
+    root.put("etc/corosync/corosync.conf", "node {\n nodeid: 1\n quorum_votes: 1\n}\n" * 3 + device)
+    root.program("corosync-quorumtool", f"echo '1 1 A,V,NMW pve1'; echo '{row}'")
+    assert parse_qdevice(await root.run(COMMAND)) == QDevice(vote=vote, votes=2, server="192.0.2.13")
