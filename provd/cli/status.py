@@ -18,6 +18,7 @@ from provd.cli.words import kind_of, named_state, styled_health
 from provd.domain.text.wording import duration
 
 POSTPONED = "not set up. To add, rebuild or replace a node, see `provd manual add-machine`"
+UNREAD = "provd has not read the pools of {}. `provd cluster check` reads them, or says what it lacks."
 
 
 @click.command()
@@ -53,6 +54,7 @@ def status(client: Client, output: str) -> None:
         if nodes:
             click.echo()
             print_table(("node", "health", "updates", "settings saved"), [*map(_node_row, nodes)], none="")
+            explain_unread(nodes)
         if found["operations"]:
             click.echo()
             rows = [
@@ -67,6 +69,13 @@ def status(client: Client, output: str) -> None:
             click.echo(f"\nTo live with a condition: provd attention accept ID\nIDs: {', '.join(lasting)}")
     if found["result"] == "blocked":
         raise click.exceptions.Exit(Blocked.exit_code)
+
+
+def explain_unread(nodes: list[Json]) -> None:
+    """No concern says why these are unknown: they are new, or provd has no SSH key."""
+    quiet = [one for one in nodes if one["online"] and not one["needs_attention"]]
+    if names := [one["node"] for one in quiet if one["status"] == "unknown"]:
+        click.echo("\n" + UNREAD.format(", ".join(names)))
 
 
 def _node_row(node: Json) -> tuple[str, ...]:

@@ -63,6 +63,8 @@ def run(cluster: Json, nodes: list[Json], *words: str, attention: Sequence[Json]
         (READ, [WELL], 0, ["yes: 1 of 1", "9.2.2", "1 of 2 run", "4, restart due", "update: pve1 waiting"]),
         (READ, [WELL | {"status": "maintenance"}], 0, ["in maintenance", " ago; updates "]),
         (READ, [OFFLINE], 3, ["offline for", "unknown: the cluster has changed", "2, state unknown"]),
+        (READ, [WELL | {"status": "unknown"}], 0, ["pve1  unknown", "pools of pve1. `provd cluster check`"]),
+        (READ, [WELL | {"status": "unknown", "needs_attention": True}], 3, ["pve1  unknown"]),
         (READ, [], 3, ["pve1  unknown"]),
         (READ | {"quorate": False, "expected_votes": 3, "quorum": 2}, [WELL], 3, ["no: 1 of 3"]),
         (READ | {"quorate": False, "frozen": True}, [OFFLINE], 3, [" no\n"]),

@@ -5,7 +5,7 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import Blocked
 from provd.cli.output import age, output_option, print_checks, print_fields, print_json, print_table
-from provd.cli.status import described, pending_words
+from provd.cli.status import described, explain_unread, pending_words
 from provd.cli.words import styled_health
 
 CHECK_NOW = "`provd cluster check` checks it now."
@@ -18,7 +18,7 @@ def cluster_status(client: Client, output: str) -> None:
     """Show quorum, and each node's health, guests and updates.
 
     It shows provd's last check of the cluster, and asks no node. The exit code is 3 if provd has not read
-    a cluster, or if it or a node needs attention.
+    a cluster, if a node is unwell, or if a problem is urgent.
     """
     found = read_status(client)
     if output == "json":
@@ -51,7 +51,10 @@ def read_status(client: Client) -> Json:
     is_outdated |= bool(cluster["quorate"]) and any(one["name"] == "quorum" for one in health["attention"])
     votes = ("quorate", "votes", "expected_votes", "quorum")
     accepted = {(one["name"], one["subject"]) for one in health.get("accepted", ())}
-    unwell = [one for one in nodes if one["needs_attention"] or one["status"] == "unknown"]
+    # Pools that were never read do not count: scripts expect 0 without an SSH key, and right after a join.
+    unwell = [
+        one for one in nodes if one["needs_attention"] or (one["status"] == "unknown" and not one["online"])
+    ]
     is_well = all((one["status"], one["node"]) in accepted for one in unwell)
     is_urgent = any(one["urgent"] for one in health["attention"])
     return {
@@ -110,6 +113,7 @@ def _print_status(found: Json) -> None:
         click.echo()
         header = ("node", "health", "release", "guests", "updates", "settings saved")
         print_table(header, map(_row, nodes), none="")
+        explain_unread(nodes)
     explained = {one["name"].lower() for one in found["problems"]} & {"quorum", "qdevice", "support"}
     attention = [_as_check(one) for one in found["attention"] if one["name"] not in explained]
     if checks := [*attention, *found["problems"]]:
