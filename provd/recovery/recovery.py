@@ -4,7 +4,7 @@ from attrs import frozen
 
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.status.monitor import ClusterMonitor
-from provd.domain.checks import Check, warning
+from provd.domain.checks import Check, blocked, warning
 from provd.operations.onboarding.connect_cluster import ClusterConnector
 from provd.recovery import lockout
 from provd.recovery.contents import Contents
@@ -58,11 +58,11 @@ class Recovery:
         )
 
     def check(self) -> Check | None:
-        """The most urgent warning. None: provd would survive, or the owner has declined. It does no I/O
+        """The most urgent problem. None: provd would survive, or the owner has declined. It does no I/O
         except for small queries."""
         state = self.copies.state
         if self.copies.lockout.is_locked_out:
-            return warning(NAME, lockout.MESSAGE, advice=lockout.ADVICE)
+            return blocked(NAME, lockout.MESSAGE, advice=lockout.ADVICE)
         if self.copies.contents.access.is_lost:
             return warning(
                 NAME,
@@ -70,7 +70,8 @@ class Recovery:
                 advice=f"{RESTORE_KEY}. Or recover provd from a copy, or connect the cluster again.",
             )
         if state.is_outdated:
-            return warning(NAME, f"{outdated_message(state)}.", advice=OUTDATED_ADVICE)
+            message = f"{outdated_message(state)}. provd changes no machine until you decide."
+            return blocked(NAME, message, advice=OUTDATED_ADVICE)
         if self.handover.is_owed:
             return warning(
                 NAME,

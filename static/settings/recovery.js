@@ -58,7 +58,7 @@ wireForm("directory-form", async ({ directory }) => {
 
 wireForm("keep-form", async () => {
   await post(`${PATH}/keep`);
-  await refresh();
+  location.reload(); // A refresh would keep the form that offers the newer state.
 });
 
 wireForm("others-form", async ({ with_copies: copies }) => {

@@ -47,6 +47,7 @@ PAGES: Mapping[str, str] = {
     "Secure Boot": "/images",
     "Image": "/images",
     "Cluster": "/cluster",
+    "Recovery": "/recovery",
     "Notifications": "/doctor",
     "Settings": "/settings",
     "Root password": "/settings#root-password",
@@ -340,6 +341,11 @@ def stored_settings(parts: Parts) -> Check | None:
     )
 
 
+def authority(parts: Parts) -> Check | None:
+    """A provd that is locked out or outdated starts no operation."""
+    return parts.recovery.check() if parts.fleet.authority.refusal else None
+
+
 HEALTH: tuple[Callable[[Parts], Check | None], ...] = (
     database,
     disk,
@@ -353,6 +359,7 @@ HEALTH: tuple[Callable[[Parts], Check | None], ...] = (
 
 CHECKS: tuple[Callable[[Parts], Check | None], ...] = (
     *(network if check is interface else check for check in HEALTH),
+    authority,
     ports,
     loaders,
     secure_boot,
