@@ -1,5 +1,7 @@
 """The commands for scheduled updates."""
 
+from datetime import datetime
+
 import click
 
 from provd.cli.client import Client, Json
@@ -75,8 +77,13 @@ def print_schedule(found: Json, output: str) -> None:
         {
             "schedule": found["summary"],
             "time zone": found["schedule"] and (found.get("zone") or found["timezone"]),
-            "next run": upcoming and minute(upcoming["opens_at"]),
+            "next run": upcoming and _with_zone(upcoming["opens_at"]),
             "suspended": suspended and f"{suspended['reason']} To go on: provd cluster schedule resume",
-            "last run": last and f"{minute(last['at'])}  {last['message']}",
+            "last run": last and f"{_with_zone(last['at'])}  {last['message']}",
         }
     )
+
+
+def _with_zone(at: str) -> str:
+    """The reader's time zone may differ from that of the schedule."""
+    return f"{minute(at)} {datetime.fromisoformat(at).astimezone():%Z}"
