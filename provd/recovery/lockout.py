@@ -98,7 +98,7 @@ class Lockout:
             with suppress(OutsideFailed):
                 verdicts.add(await self.ask(member, token, key))
             if Verdict.ACCEPTED in verdicts:
-                nursery.cancel_scope.cancel(reason="one member is enough")
+                nursery.cancel_scope.cancel(reason="one node is enough")
             undecided.set()
 
         with trio.move_on_after(SECONDS):
