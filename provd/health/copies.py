@@ -17,6 +17,8 @@ NAME = "recovery"
 OPEN = Action(label="Open Recovery", href="/recovery", command="provd recovery status")
 GRACE = timedelta(minutes=40)
 """provd tries twice more in this time, so the restart of a node is no alarm."""
+LONG_GRACE = timedelta(hours=20)
+"""The owner may still be setting provd up, or the only other node may sleep."""
 
 
 def of_copies(recovery: Recovery) -> Iterator[Finding]:
@@ -36,7 +38,7 @@ def of_copies(recovery: Recovery) -> Iterator[Finding]:
     else:
         gaps = list(_gaps(recovery)) if copies.key is not None and (has_cluster or state.directory) else []
         if has_cluster and not any(isinstance(one, Concern) and one.check == check for one in gaps):
-            yield _concern(check)
+            yield evolve(_concern(check, event=Event.CONCERN_BEGAN), grace=LONG_GRACE)
         yield from gaps
 
 

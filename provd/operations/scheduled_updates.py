@@ -51,7 +51,7 @@ SCHEDULE = Duty(
     done="kept the schedule of updates",
     every=timedelta(seconds=LOOK_SECONDS),
     overdue_after=timedelta(days=1),
-    covered_by=("clock",),
+    covered_by=("clock", "recovery:outdated"),
     advice="Remove the cause. Then wait for the next window, or run `provd cluster update`.",
     label="Show the schedule",
     command="provd cluster schedule show",

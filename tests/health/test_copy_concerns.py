@@ -21,7 +21,7 @@ from provd.store.recovery.recovery import Kind, Place
     ("days", "place", "is_outdated", "expected"),
     [
         (1, {}, False, {}),
-        (1, {"problem": "off", "is_offline": True}, False, {"recovery": None}),
+        (1, {"problem": "off", "is_offline": True}, False, {"recovery": Event.CONCERN_BEGAN}),
         (1, {"problem": "hangs"}, False, {"recovery:failing": Event.CONCERN_BEGAN}),
         (1, {"problem": "sleeps", "kind": Kind.DIRECTORY}, False, {"recovery:failing": None}),
         (3, {"problem": "hangs"}, False, {"recovery:overdue": Event.RECOVERY_OVERDUE}),

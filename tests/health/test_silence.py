@@ -32,6 +32,7 @@ NO_MIRROR = "Failed to fetch http://download.proxmox.com/debian/pve/dists/trixie
 async def told(clock, parts):
     """Lets the present state last, and returns what is notified. No duty runs, so none is owed."""
     parts.fleet.duties.assignments = {}
+    await parts.recovery.copies.decline("anna")
 
     async def told(hours=3):
         _, seen = parts.store.read(activity.bounds)
