@@ -17,6 +17,8 @@ from provd.store.recovery.authority import Authority
 
 FRESH_SECONDS = 30.0
 """How long a look counts. A machine asks several times while it boots."""
+SURVEY_SECONDS = 3.0
+"""Then all members are searched for copies, so one that hangs does not use up the time of the look."""
 
 LOCKED_OUT = (
     f"{lockout.MESSAGE} {lockout.ADVICE} Cancel its operations first. If no node runs any more, restart provd"
@@ -49,7 +51,7 @@ class CheckedAuthority(Authority):
                 # The first request can come before `Copies` has looked by itself.
                 if is_first and self.copies.key is not None:
                     with trio.move_on_after(lockout.SECONDS), suppress(StoreError):
-                        await self.copies.look()
+                        await self.copies.look(SURVEY_SECONDS)
             self._looked_at, self._looked_with = trio.current_time(), credentials
 
     async def save_copy(self) -> str:

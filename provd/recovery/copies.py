@@ -51,6 +51,7 @@ IMPORTANT = (
     *(Event.HOST_REGISTERED, Event.HOST_IMPORTED, Event.HOST_CONFIGURED, Event.HOST_REMOVED),
     *(Event.HOST_PROTECTED, Event.HOST_UNPROTECTED, Event.HOST_MACHINE_CONFIRMED),
     *(Event.OPERATION_DONE, Event.OPERATION_FAILED, Event.OPERATION_CANCELLED),
+    *(Event.JOIN_VERIFIED, Event.KEY_REMOVED),
     *(Event.CLUSTER_CONNECTED, Event.CLUSTER_CREATED, Event.CLUSTER_TOKEN_RENEWED),
     *(Event.ACCESS_TOKEN_CREATED, Event.ACCESS_TOKEN_REVOKED, Event.ACCESS_ROLE_CHANGED),
     *(Event.RECOVERY_CHANGED, Event.RECOVERY_RESTORED, Event.RECOVERY_TAKEN_OVER),
@@ -229,7 +230,7 @@ class Copies:
 
     # --- noticing an outdated state ---
 
-    async def look(self) -> Survey:
+    async def look(self, survey_seconds: float = SURVEY_SECONDS) -> Survey:
         """List the places that answer. Afterwards `state.is_outdated` says whether one has newer copies."""
 
         async def in_directory(path: str) -> None:
@@ -242,7 +243,7 @@ class Copies:
                 await self._notice(node, found)
             return found
 
-        online, elsewhere = await self._survey()
+        online, elsewhere = await self._survey(survey_seconds)
         names = [] if self.lockout.is_locked_out else [one for one in self.members if one in online]
         async with trio.open_nursery() as nursery:
             if self.state.directory:
@@ -480,11 +481,11 @@ class Copies:
             )
         return evolve(place, taken_at=copy.taken_at, is_elsewhere=is_remote, problem="")
 
-    async def _survey(self) -> tuple[set[str], set[str]]:
+    async def _survey(self, seconds: float) -> tuple[set[str], set[str]]:
         """The nodes that may be online, and those on which provd is known not to run."""
         if not self.contents.access.exists:
             return set(), set()
-        with suppress(ClusterFailed), trio.move_on_after(SURVEY_SECONDS):
+        with suppress(ClusterFailed), trio.move_on_after(seconds):
             reached = await self.connection.reach()
             member, found = reached.member, reached.status.nodes
             await self.connection.own_guest.update(member, await read_guests(member))

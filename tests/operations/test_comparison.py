@@ -2,7 +2,7 @@
 
 from contextlib import nullcontext
 from datetime import timedelta
-from unittest.mock import AsyncMock
+from unittest.mock import AsyncMock, MagicMock
 
 import pytest
 from attrs import evolve
@@ -17,9 +17,12 @@ from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Kind, OperationOptions, Safeguards, Stage
 from provd.domain.steps import StepRow
 from provd.operations.machines.guest_check import GuestCheck
+from provd.operations.steps.context import Context
+from provd.operations.steps.join import JOIN
 from provd.store import operations, steps
 from provd.store.cluster import departures, safeguards, snapshots
 from provd.store.database import now
+from provd.system.ssh import AuthRefused
 from web.conftest import parts
 from web.page_lab import host_in, register
 
@@ -118,6 +121,40 @@ async def test_a_member_is_not_set_up_again(parts, admin):
     await parts.sequencer.before_resume(operation)
     with pytest.raises(Conflict, match="has joined"):
         await parts.sequencer.before_resume(operation)
+
+
+@pytest.fixture
+async def about_to_join(parts, monkeypatch):
+    """The record in the copy that precedes the join."""
+    await host_in(parts, State.JOINING)
+    [operation] = parts.store.read(operations.active)
+    first = StepRow(name="join", title="", phase="", started_at=now())
+    rows = [first, evolve(first, name="remove_key", started_at=None)]
+
+    def write(db):
+        steps.put(db, operation.id, rows)
+        db.execute("UPDATE hosts SET ip = '127.0.0.1'")
+        saved = snapshots.add(db, operation.host_id, operation.id, NodeFacts(), now())
+        snapshots.pin(db, operation.host_id, saved)
+
+    await parts.store.write(write)
+    monkeypatch.setattr(Context, "ssh", MagicMock())
+    return parts.sequencer.services.context(operation)
+
+
+@pytest.mark.parametrize("cluster", [ONLINE, OFFLINE])
+async def test_a_join_that_the_record_lacks_is_not_undone(about_to_join, admin, monkeypatch, cluster):
+    monkeypatch.setattr("provd.cluster.join.join.remove_node", admin.remove_node)
+    admin.cluster.return_value = cluster
+    assert "pve1 stays in the cluster" in await JOIN.undo.do(about_to_join)
+    assert (admin.remove_node.called, about_to_join.ssh.open.called) == (False, False)
+
+
+async def test_a_member_without_the_temporary_key_is_left_alone(parts, about_to_join, admin):
+    await parts.sequencer.before_resume(about_to_join.operation)
+    about_to_join.ssh.open.side_effect = AuthRefused("it was removed")
+    with pytest.raises(Conflict, match="has joined"):
+        await parts.sequencer.before_resume(about_to_join.operation)
 
 
 async def test_no_answer_file_for_a_removed_node_that_is_listed_again(parts, admin):

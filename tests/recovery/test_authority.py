@@ -1,7 +1,7 @@
 """A provd that is locked out or outdated changes no machine. A dead cluster stops nothing."""
 
 from types import SimpleNamespace
-from unittest.mock import AsyncMock, Mock
+from unittest.mock import AsyncMock, MagicMock, Mock
 
 import pytest
 import trio
@@ -26,7 +26,10 @@ from provd.operations.old_state import copy_first
 from provd.operations.renew_cluster import RenewalRequest
 from provd.recovery import lockout
 from provd.recovery.authority import CheckedAuthority
+from provd.recovery.copies import Copies
+from provd.recovery.copy_file import file_name
 from provd.recovery.lockout import Lockout, Verdict
+from provd.store.database import now
 from provd.store.recovery.authority import Authority
 from provd.wiring import open_parts
 
@@ -116,7 +119,7 @@ async def test_who_decides_that_provd_is_locked_out(autojump_clock, monkeypatch,
 
 
 async def test_the_first_look_finds_newer_copies_although_a_place_hangs(autojump_clock):
-    async def look():
+    async def look(_):
         copies.state.is_outdated = True
         await trio.sleep_forever()
 
@@ -135,3 +138,15 @@ async def test_a_copy_that_hangs_only_delays_its_step(autojump_clock, kind, seco
     context.fleet.authority.save_copy = trio.sleep_forever
     await copy_first.copy_first(context, "Join")
     assert (trio.current_time(), context.report.call_args.args[0]) == (seconds, "operation.not_copied")
+
+
+async def test_the_first_look_finds_newer_copies_although_a_member_hangs(parts, monkeypatch):
+    copies = parts.recovery.copies
+    newer = {file_name(now(), copies.owner): 1}
+    monkeypatch.setattr(Copies, "key", "a key")
+    monkeypatch.setattr(Copies, "members", ["pve2"])
+    monkeypatch.setattr("provd.recovery.authority.SURVEY_SECONDS", 0)
+    monkeypatch.setattr("provd.recovery.nodes.list_copies", AsyncMock(return_value=newer))
+    copies.connection, copies.admin = Mock(reach=trio.sleep_forever), MagicMock()
+    with pytest.raises(Superseded, match="newer state"):
+        await parts.fleet.authority.require()

@@ -157,7 +157,7 @@ class ClusterJoin:
             request["votes"] = str(context.membership.votes)
         await add_names(session, names)
         await guard_quorum(context, self._admin, cluster, entry.votes if entry else context.membership.votes)
-        if not _was_added(context):
+        if not was_added(context):
             chosen = ", ".join(f"{address} on link {number}" for number, address in links.items())
             await context.report(Event.JOIN_PROGRESS, f"adding {hostname} to the cluster with {chosen}")
         return await self._admin.add_node(hostname, request, context.password)
@@ -191,7 +191,12 @@ class ClusterJoin:
         left = f"the cluster could not be checked for an entry of {hostname}"
         with trio.move_on_after(REMOVAL_SECONDS), suppress(ClusterFailed):
             cluster = await self._admin.cluster(context.password, avoid=hostname)
-            left = leftovers(cluster, hostname, context.host.ip, added=_was_added(context))
+            left = leftovers(cluster, hostname, context.host.ip, added=was_added(context))
+            if left and not was_added(context):  # The record can be older than a join that has succeeded.
+                return (
+                    f"{hostname} stays in the cluster, because this {context.operation.noun} has no record "
+                    f"of adding it. If it has joined, press “Mark as ready” on its page. If not, {left}"
+                )
             if left and not context.membership.keep_entry:
                 await remove_node(context, self._admin)
                 return ""
@@ -204,10 +209,10 @@ async def _own_name(context: OperationContext, session: Session) -> str:
     return own if own.isascii() and own.lower() == context.node.lower() else context.node
 
 
-def _was_added(context: OperationContext) -> bool:
+def was_added(context: OperationContext) -> bool:
     """Whether this operation has got as far as `pvecm addnode`."""
     return context.fleet.store.read(
-        lambda db: activity.has_in(db, context.operation.id, [Event.JOIN_PROGRESS])
+        lambda db: activity.has_in(db, context.operation.id, [Event.JOIN_PROGRESS, Event.JOIN_STARTED])
     )
 
 

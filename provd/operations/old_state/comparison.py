@@ -8,15 +8,17 @@ import trio
 from provd.absence.arrivals import require_no_arrivals
 from provd.domain.cluster.baseline import Drift, drift
 from provd.domain.cluster.cluster import Cluster
-from provd.domain.errors import CannotInstall, ClusterFailed, Conflict
+from provd.domain.errors import CannotInstall, ClusterFailed, Conflict, DeadlinePassed, SshFailed
 from provd.domain.lifecycle import ANSWERED
 from provd.domain.operations import BUILDS, Kind
 from provd.operations.steps.context import Context
-from provd.operations.steps.join import JOIN
+from provd.operations.steps.join import HOST_SECONDS, JOIN
+from provd.operations.steps.temporary_key import REMOVE_KEY
 from provd.store import steps
 from provd.store.cluster import baselines, member_machines, snapshots
 from provd.store.database import now
 from provd.store.machines import wipes
+from provd.system.ssh import AuthRefused
 
 SECONDS = 40.0
 """Enough to give up one member that hangs, and to ask the next."""
@@ -91,10 +93,23 @@ async def _compare(context: Context, cluster: Cluster) -> None:
 async def _require_not_joined(context: Context) -> None:
     """The steps before the join overwrite files and restart. They erase nothing, so doubt stops none."""
     rows = context.fleet.store.read(lambda db: steps.of(db, context.operation.id))
-    if any(row.name == JOIN.name and not row.started for row in rows):
+    ahead = {row.name for row in rows if not row.started}
+    needs_key = REMOVE_KEY.name in ahead and context.snapshot is not None
+    if JOIN.name in ahead or (needs_key and await _refuses_temporary_key(context)):
         with suppress(ClusterFailed):
             if (entry := (await read_cluster(context)).node(context.node)) is not None and entry.online:
                 raise _has_joined(context)
+
+
+async def _refuses_temporary_key(context: Context) -> bool:
+    """Then the steps that restore its settings have run since, or can no longer run."""
+    with trio.move_on_after(HOST_SECONDS), suppress(SshFailed):
+        try:
+            async with context.ssh.open():
+                return False
+        except (AuthRefused, DeadlinePassed):
+            return True
+    return False
 
 
 def _has_joined(context: Context) -> Conflict:

@@ -8,7 +8,7 @@ import trio
 
 from provd.cluster.create.create import ClusterCreation
 from provd.cluster.join import commands
-from provd.cluster.join.join import REMOVAL_SECONDS, ClusterJoin
+from provd.cluster.join.join import REMOVAL_SECONDS, ClusterJoin, was_added
 from provd.cluster.join.rules import membership_problem
 from provd.cluster.ssh.temporary_key import KEY_LIVES
 from provd.config.provisioning import NewMachines
@@ -133,11 +133,16 @@ def join_deadline(context: Context) -> Iterator[None]:
         raise DeadlinePassed(exc.reason.cause, evidence=seen, advice=exc.reason.advice) from exc
 
 
+def _has_begun(context: Context) -> bool:
+    """As far as the record knows. The copy that precedes the join lacks it, also after it has succeeded."""
+    return context.is_first_node or was_added(context)
+
+
 async def _undo(context: Context) -> str:
     hostname, left = context.operation.hostname, []
     if context.has_done(JOIN.name):
         return f"{hostname} has joined, and stays in the cluster"
-    if problem := await run_once(context, commands.undo_command()):
+    if _has_begun(context) and (problem := await run_once(context, commands.undo_command())):
         left.append(
             f"the join could not be undone on {hostname}, which may still have the cluster's key in "
             f"/etc/corosync/authkey: {problem}"
@@ -166,6 +171,8 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield f"{host} stays in the cluster."
     elif context.revival is not None:
         yield f"{_MAY_HAVE_CLUSTER.format(host=host)}."
+    elif context.operation.paused and not _has_begun(context):
+        yield f"If {host} has joined meanwhile, it stays in the cluster."
     elif context.membership.keep_entry:
         yield f"The cluster keeps the entry of {context.node} as an offline node."
     else:
