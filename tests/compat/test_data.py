@@ -1,6 +1,7 @@
 """Everything that a release has stored is there after an update."""
 
 from datetime import timedelta
+from unittest.mock import ANY
 
 import httpx
 import pytest
@@ -22,6 +23,8 @@ COMPUTED = {"expected", "expected_by", "attention", "usual", "memory_needed_mib"
 
 def assert_contains(now, before, path=""):
     if isinstance(before, dict):
+        if path.endswith(".health") and (before["status"], before["pools_checked_at"]) == ("well", None):
+            before = before | {"status": "unknown", "message": ANY}  # 0.6.0 called unread pools well.
         for key in before.keys() - COMPUTED:
             assert_contains(now[key], before[key], f"{path}.{key}")
     elif isinstance(before, list):
