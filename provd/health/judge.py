@@ -5,6 +5,7 @@ from memory.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import suppress
 from datetime import timedelta
 from enum import Enum, auto
 from functools import partial
@@ -29,6 +30,8 @@ SETTLE_SECONDS = 120.0
 """An improvement counts when it has lasted this long."""
 START_SECONDS = 300.0
 """After a start, provd needs this time to look at everything. Nothing counts as solved until then."""
+LONGEST_WAIT = timedelta(days=1)
+"""A restart begins each grace anew, unless the concern has already waited this long."""
 
 JUDGE = Duty(
     name="judge",
@@ -49,6 +52,9 @@ class Turn(Enum):
     ENDS = auto()
 
 
+_BAD = (Turn.BEGINS, Turn.WORSE)
+
+
 class Judge:
     def __init__(self, fleet: Fleet, reports: Callable[[], Mapping[str, NodeReport]]) -> None:
         self._fleet = fleet
@@ -56,6 +62,8 @@ class Judge:
         self._alarms = self._saved = fleet.store.read(notifications.alarms)
         self._since: dict[tuple[str, Turn], float] = {}
         """When each turn that does not count yet was first seen."""
+        self._waiting = fleet.store.read(notifications.waiting)
+        self._delayed = {key for key, since in self._waiting.items() if abs(now() - since) >= LONGEST_WAIT}
         self._started = trio.current_time()
         self._lock = trio.Lock()
         fleet.duties.add(Assignment(JUDGE))
@@ -73,8 +81,8 @@ class Judge:
             self._since = {one: self._since.get(one, at) for one in turns}
             alarms, notes = dict(self._alarms), []
             for (key, turn), since in tuple(self._since.items()):
-                is_bad = turn in (Turn.BEGINS, Turn.WORSE)
-                if at - since < (_grace_seconds(concerns[key], turn) if is_bad else SETTLE_SECONDS):
+                grace = _grace_seconds(concerns[key], turn) if turn in _BAD else SETTLE_SECONDS
+                if at - since < (min(grace, START_SECONDS) if key in self._delayed else grace):
                     continue
                 del self._since[key, turn]
                 if turn is Turn.ENDS:
@@ -90,7 +98,19 @@ class Judge:
                     event = concerns[key].event if turn is Turn.BEGINS else Event.CONCERN_WORSE
                     notes.append(self._warning(key, alarms[key], event))
             await self._keep(alarms, notes)
+            await self._keep_waiting()
         await self._fleet.duties.report(JUDGE)
+
+    async def _keep_waiting(self) -> None:
+        """After a start, a concern can be missing only because provd has not looked yet."""
+        if trio.current_time() - self._started < START_SECONDS:
+            return
+        waiting = {key: self._waiting.get(key, now()) for key, turn in self._since if turn in _BAD}
+        self._delayed &= waiting.keys()
+        if waiting != self._waiting:
+            self._waiting = waiting
+            with suppress(StoreUnavailable):
+                await self._fleet.store.write(partial(notifications.replace_waiting, since=waiting))
 
     def _turns(self, concerns: Mapping[str, Concern], unseen: Sequence[Unseen]) -> Iterator[tuple[str, Turn]]:
         """How the concerns differ from what the owner knows."""

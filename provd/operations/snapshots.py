@@ -136,15 +136,14 @@ class RegularSnapshots:
             await self.fleet.store.write(write)
 
     def _host(self, name: str) -> Host:
-        return self.fleet.store.read_cached(_by_name)[name]
+        return next(one for one in self.fleet.store.read_cached(hosts.everyone) if one.hostname == name)
 
     def _subjects(self) -> list[str]:
         """A former member stays, because its last success tells how current its saved settings are."""
         listed = self.fleet.store.read_cached(node_readings.everyone)
+        names = (one.hostname for one in self.fleet.store.read_cached(hosts.everyone))
         return [
-            name
-            for name in self.fleet.store.read_cached(_by_name)
-            if name in listed or self.fleet.duties.record(SAVING, name) is not None
+            name for name in names if name in listed or self.fleet.duties.record(SAVING, name) is not None
         ]
 
     def _excuse(self, name: str) -> str:
@@ -230,10 +229,6 @@ def _loss(host: Host, lost: Sequence[str], before: Snapshot) -> NewActivity:
         f"provd keeps the saved settings {before.id}, which have them"
     )
     return NewActivity(event=Event.SNAPSHOT_LOST_FILES, message=message, level=Level.WARNING, host_id=host.id)
-
-
-def _by_name(db: Db) -> dict[str, Host]:
-    return {host.hostname: host for host in hosts.everyone(db)}
 
 
 def _occasions(db: Db, host_id: HostId) -> tuple[datetime | None, bool]:

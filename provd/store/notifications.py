@@ -7,7 +7,7 @@ from attrs import frozen
 from cattrs.preconf.json import make_converter
 
 from provd.domain.alarms import Alarm
-from provd.store.database import Db, optional_moment, timestamp
+from provd.store.database import Db, moment, optional_moment, timestamp
 
 _JSON = make_converter()
 
@@ -61,4 +61,16 @@ def replace_alarms(db: Db, standing: Mapping[str, Alarm]) -> None:
     db.execute("DELETE FROM alarms")
     db.executemany(
         "INSERT INTO alarms VALUES (?, ?)", [(key, _JSON.dumps(one)) for key, one in standing.items()]
+    )
+
+
+def waiting(db: Db) -> Mapping[str, datetime]:
+    """Since when each concern has been waiting for the end of its grace."""
+    return {row["id"]: moment(row["since"]) for row in db.execute("SELECT * FROM waiting_alarms")}
+
+
+def replace_waiting(db: Db, since: Mapping[str, datetime]) -> None:
+    db.execute("DELETE FROM waiting_alarms")
+    db.executemany(
+        "INSERT INTO waiting_alarms VALUES (?, ?)", [(key, timestamp(at)) for key, at in since.items()]
     )

@@ -73,7 +73,9 @@ class PendingUpdates:
     def members(self) -> list[Host]:
         """The hosts that the cluster listed last time, by name."""
         names = {one.name.lower() for one in self.connection.remembered()}
-        found = [host for host in self.fleet.store.read(hosts.everyone) if host.hostname.lower() in names]
+        found = [
+            host for host in self.fleet.store.read_cached(hosts.everyone) if host.hostname.lower() in names
+        ]
         return sorted(found, key=lambda host: host.hostname)
 
     def last(self, host: Host) -> UpdateReport | None:

@@ -1,6 +1,7 @@
 """When a concern is notified, and what an acceptance changes."""
 
 from collections.abc import AsyncIterator
+from datetime import timedelta
 from pathlib import Path
 
 import pytest
@@ -69,6 +70,14 @@ async def test_each_turn_is_notified_once_across_restarts(lab: Lab, mock_clock: 
     assert [one.concern for one in lab.judge.standing([])] == ["pinned"]
     assert await lab.lasts() == [Event.CONCERN_ENDED]
     assert await lab.lasts(evolve(PINNED, event=Event.SNAPSHOT_FAILS)) == [Event.SNAPSHOT_FAILS]
+
+
+async def test_restarts_do_not_renew_a_grace_for_ever(lab, mock_clock, monkeypatch):
+    patient = evolve(PINNED, grace=timedelta(hours=20))
+    for hours, expected in ((0, []), (12, []), (25, [Event.CONCERN_BEGAN]), (50, [])):
+        monkeypatch.setattr("provd.health.judge.now", lambda hours=hours: now() + timedelta(hours=hours))
+        lab.restart()
+        assert await lab.lasts(minutes=1) + await lab.lasts(patient) == expected
 
 
 async def test_a_dead_node_raises_and_solves_nothing_else(lab: Lab, mock_clock: MockClock) -> None:

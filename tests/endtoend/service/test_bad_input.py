@@ -320,7 +320,8 @@ def contents(world: World, *leave_out: str) -> dict[str, list[Json]]:
                 for row in db.execute(f"SELECT * FROM {name}")
             ]
             for name in names
-            if name not in ("activity", "node_readings", "duties", "sqlite_sequence", *leave_out)
+            if name
+            not in ("activity", "node_readings", "duties", "waiting_alarms", "sqlite_sequence", *leave_out)
         }
 
 
