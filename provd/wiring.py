@@ -188,6 +188,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             store=store,
             server_types=server_types,
             survey=connection.survey,
+            refusal=lambda: fleet.authority.refusal,
             machine_of=admin.machine_of,
             last_guests=connection.last_guests,
             absences=gate.reader,

@@ -82,7 +82,10 @@ class Preflight:
         boot_mode: Callable[[Image | None], BootMode] = lambda image: BootMode.PLAIN,
         image_processor: Callable[[Image | None], Processor | None] = lambda image: None,
         strangers: Strangers | None = None,
+        refusal: Callable[[], str] = str,
     ) -> None:
+        """`refusal` says why provd changes no machine at all."""
+        self._refusal = refusal
         self._config = config
         self._store = store
         self._server_types = server_types
@@ -205,7 +208,7 @@ class Preflight:
         return Facts(
             at=now(),
             host=host,
-            busy=operations.busy(db, host),
+            busy=self._refusal() or operations.busy(db, host),
             protected=self._protection.permanent(host),
             own_guest=self._protection.own_guest_on(host),
             own_doubt=self._protection.own_guest.doubt,

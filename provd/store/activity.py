@@ -123,7 +123,8 @@ def turning_points(db: Db, operation_id: OperationId) -> list[Activity]:
     """The rows of an operation that changed the state of its host, or how far it has left; oldest first."""
     rows = db.execute(
         """SELECT * FROM activity WHERE id IN
-                  (SELECT id FROM activity WHERE operation_id = ? AND before IS NOT after
+                  (SELECT id FROM activity INDEXED BY activity_state_changes
+                    WHERE operation_id = ? AND before IS NOT after
                     UNION
                    SELECT id FROM activity WHERE operation_id = ? AND event IN (?, ?, ?))
             ORDER BY id""",

@@ -3,6 +3,7 @@
 from collections.abc import AsyncIterator, Collection
 from contextlib import asynccontextmanager
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -30,6 +31,7 @@ from provd.store.database import now
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.wiring import open_parts
+from web.page_lab import register
 
 CONFIG = """
 server: {{public_url: "http://127.0.0.1:8080", auth: off}}
@@ -318,3 +320,16 @@ async def test_quorum_lost_during_a_join_is_a_warning(tmp_path: Path) -> None:
         joins = of(await lab.look(host), "joining")
         assert (joins["result"], "pve8" in joins["message"]) == ("warning", True)
         assert (await lab.rebuild(host))[0] == 202
+
+
+async def test_a_dry_run_says_that_provd_changes_no_machine(parts):
+    host = await register(parts, "pve1")
+    parts.fleet.authority = SimpleNamespace(refusal="it has an older state")
+    for kind in ("rebuild", "update", "restart", "replace"):
+        response = (
+            await create_app(parts).test_client().post(f"/api/hosts/{host.id}/{kind}?dry_run=true", json={})
+        )
+        blocking = [
+            one["message"] for one in (await response.get_json())["checks"] if one["result"] == "blocked"
+        ]
+        assert "it has an older state." in blocking, kind

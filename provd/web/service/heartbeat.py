@@ -21,12 +21,14 @@ def blueprint(parts: Parts) -> Blueprint:
     @endpoint
     async def test_heartbeat() -> None:
         """Call the heartbeat service now, unless provd cannot work."""
+        failure = None
         try:
             await beat(parts)
         except NotificationFailed as exc:
-            await parts.fleet.duties.report(HEARTBEAT, error=str(exc))
-            raise
-        await parts.fleet.duties.report(HEARTBEAT)
+            failure = exc
+        await parts.fleet.duties.report(HEARTBEAT, error=str(failure or ""))
+        if failure is not None:
+            raise failure
 
     return routes
 
