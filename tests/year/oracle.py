@@ -11,13 +11,14 @@ from year.clock import DAY, START
 from year.home import STRIDE, is_in_window
 
 NODE, SETTINGS, UPDATES, COPIES, POOLS = "node", "settings", "updates", "copies", "pools"
-OLD_STATE, CLOCK, PAUSE = "old state", "clock", "pause"
+OLD_STATE, CLOCK, PAUSE, WINDOW = "old state", "clock", "pause", "window"
 ALARMS = {
     NODE: {"node.offline"},
     SETTINGS: {"snapshots"},
     UPDATES: {"updates", "no_updates"},
     COPIES: {"copies", "copy_directory", "recovery:failing"},
     POOLS: {"pools", "unknown"},
+    WINDOW: {"schedule"},
     CLOCK: {"clock"},
     PAUSE: {"operation.paused", "paused"},
     OLD_STATE: {"recovery:outdated"},
@@ -61,6 +62,8 @@ class Oracle:
         self.newer_copies = set()
         self.edits, self.offers = {}, set()
         self.archived_at = None
+        self._window_was_troubled = False
+        """A missed window stays a gap until the next one, also after the repair."""
         self._told, self._read, self._alarms = set(), 0, Counter()
         self._places = {node.name: node.root / DIRECTORY[1:] for node in home.nodes}
         self._places[str(home.nas.mount_point)] = home.nas.disk
@@ -128,7 +131,8 @@ class Oracle:
         for one in received[self._read :]:
             print(f"{one['at']:%F %R}   {one['event']} {(one['concern'] or {}).get('id', '')}: {one['text']}")
             if is_alarm(one):
-                self.require(not is_calm, f"false alarm: {one['text']}")
+                is_true = not is_calm or (self._window_was_troubled and Gap(WINDOW).is_told_by(one))
+                self.require(is_true, f"false alarm: {one['text']}")
                 self._alarms[one["text"]] += 1
                 self._bound("equal alarms", self._alarms[one["text"]])
             for gap in self.gaps.keys() - self._told:
@@ -159,6 +163,7 @@ class Oracle:
         installed = {node for node in self.offers if not (node.root / OFFER / "plan").exists()}
         self.offers -= installed
         if is_in_window(self.clock.now):
+            self._window_was_troubled = not is_calm
             self.require(not (is_calm and self.offers), "the schedule has not installed the updates")
         else:
             self.require(not installed, "updates were installed outside the window")
