@@ -10,7 +10,7 @@ from provd.domain.errors import Incomplete
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Departure, Kind, Operation, Safeguards, Stage
 from provd.domain.text.secrets import Secret
-from provd.store import profile_steps
+from provd.store import activity, profile_steps
 from provd.store.cluster import departures, safeguards, snapshots
 from provd.store.host_changes import Fleet
 from provd.store.profile_steps import ProfileStep
@@ -70,6 +70,13 @@ class OperationContext:
     @property
     def has_left(self) -> bool:
         return self.departure is not None and not self.must_leave
+
+    @property
+    def was_paused(self) -> bool:
+        """Then its record may lack what has happened since. A restore pauses it without a line in its log."""
+        events = [Event.OPERATION_PAUSED, Event.OPERATION_RESUMED]
+        is_logged = self.fleet.store.read(lambda db: activity.has_in(db, self.operation.id, events))
+        return is_logged or bool(self.operation.paused)
 
     @property
     def safeguards(self) -> Safeguards:

@@ -102,6 +102,8 @@ class _Running:
     """None: it is not paused."""
     over: trio.Event = field(factory=trio.Event)
     verdict: tuple[Outcome, Reason] = (Outcome.CANCELLED, Reason("cancelled"))
+    is_doubted: bool = False
+    """It goes on without an operator although the database may be old, so it is compared first."""
     ends: bool = False
     """The workflow has ended. `over` is set when the result is on disk."""
 
@@ -149,6 +151,9 @@ class Operations:
         states = {operation.id: self._fleet.host(operation.host_id).state for operation in active}
         for operation in sorted(active, key=lambda one: states[one.id] is not State.JOINING):
             self._launch(operation, paused=states[operation.id] in paused or bool(operation.paused))
+            # A join looks at the host and the cluster by itself, and must not be late for its lock.
+            if paused and not operation.paused and states[operation.id] not in (*paused, State.JOINING):
+                self._live[operation.id].is_doubted = True
 
     async def pause(self, reason: str) -> None:
         """Pause all operations. Returns when that is on disk."""
@@ -178,6 +183,7 @@ class Operations:
     async def resume_paused(self, operation_id: OperationId, by: str) -> Operation:
         """Raises `Conflict` if it is not paused, or if provd or its record is outdated."""
         if (paused := self._paused(operation_id)) is not None:
+            await self._fleet.authority.look_after_pause()
             await self._fleet.authority.require()
             await self._workflow.before_resume(paused)
 
@@ -304,10 +310,20 @@ class Operations:
                 return outcome, live.operation.reason
             try:
                 with trio.CancelScope() as live.workflow_scope:
+                    if live.is_doubted:
+                        await until_available(name, partial(self._compare, live))
                     problem = await until_available(name, partial(self._workflow.run, live.operation))
                     return Outcome.DONE, problem or UNEXPLAINED
             except Superseded as exc:
                 await self.pause(str(exc))
+
+    async def _compare(self, live: _Running) -> None:
+        """Raises `Superseded` if the cluster shows that the database is old."""
+        try:
+            await self._workflow.before_resume(live.operation)
+        except Conflict as exc:
+            raise Superseded(exc.reason.cause.rstrip(".")) from exc
+        live.is_doubted = False
 
     async def _decide(self, operation: Operation, outcome: Outcome, reason: Reason) -> tuple[Outcome, Reason]:
         """Save the outcome before the clean-up, so that a restart cannot undo a cancellation."""

@@ -34,6 +34,8 @@ from provd.store.cluster import baselines, departures, snapshots
 from provd.store.database import Db
 from provd.store.host_changes import Change
 
+NOTHING_UNDONE = "provd is outdated or locked out, so it undoes nothing on the host or in the cluster."
+
 
 @frozen(eq=False)
 class Sequencer:
@@ -57,7 +59,10 @@ class Sequencer:
     def cancel_effects(self, operation: Operation) -> list[str]:
         """What `undo` would do now, and what would stay."""
         context = self.services.context(operation)
-        return [sentence for step in self._to_undo(operation) for sentence in step.on_cancel(context)]
+        started = self._to_undo(operation)
+        skipped = [step for step in started if _is_forbidden(context, step)]
+        effects = [one for step in started if step not in skipped for one in step.on_cancel(context)]
+        return [*_left_by(context, skipped), *effects]
 
     async def run(self, operation: Operation) -> Reason | None:
         fleet, kind = self.services.fleet, KINDS[operation.kind]
@@ -75,10 +80,15 @@ class Sequencer:
     async def undo(self, operation: Operation, outcome: Outcome, reason: Reason) -> Reason:
         """Undo all steps that have started, in reverse. Returns `reason` with what is left."""
         await self._record(operation)
-        context, left = self.services.context(operation), []
+        context, left, skipped = self.services.context(operation), [], []
+        if context.was_paused:
+            await context.fleet.authority.look_after_pause()
         for step in self._to_undo(operation):
-            if step.undo is not None and (problem := await _undo(context, step, step.undo)):
+            if _is_forbidden(context, step):
+                skipped.append(step)
+            elif step.undo is not None and (problem := await _undo(context, step, step.undo)):
                 left.append(problem)
+        left += _left_by(context, skipped)
         owed = context.fleet.store.read(lambda db: leftovers.of(db, context.host_id))
         said = context.fleet.store.read(lambda db: _step_in_cause(db, operation, outcome))
         left += [one.message for one in owed if one.step != said]
@@ -186,6 +196,15 @@ def _finish(context: Context, step: Step, outcome: Outcome, detail: str, change:
     if step.commits is not None:
         operations.decide(db, operation, Outcome.DONE, step.commits)
         departures.release_lock(db, operation.id)
+
+
+def _is_forbidden(context: Context, step: Step) -> bool:
+    return step.undo is not None and not step.undo.is_harmless and bool(context.fleet.authority.refusal)
+
+
+def _left_by(context: Context, skipped: Sequence[Step]) -> list[str]:
+    left = [step.undo.if_skipped(context) for step in skipped if step.undo is not None]
+    return [NOTHING_UNDONE, *filter(None, left)] if skipped else []
 
 
 async def _undo(context: Context, step: Step, undo: Undo) -> str | None:

@@ -50,9 +50,17 @@ class CheckedAuthority(Authority):
                 nursery.start_soon(self.copies.lockout.look)
                 # The first request can come before `Copies` has looked by itself.
                 if is_first and self.copies.key is not None:
-                    with trio.move_on_after(lockout.SECONDS), suppress(StoreError):
-                        await self.copies.look(SURVEY_SECONDS)
+                    await self._search_copies()
             self._looked_at, self._looked_with = trio.current_time(), credentials
+
+    async def look_after_pause(self) -> None:
+        await self.look()
+        if self.copies.key is None and self.copies.admin.key is not None and not self.refusal:
+            await self._search_copies()
+
+    async def _search_copies(self) -> None:
+        with trio.move_on_after(lockout.SECONDS), suppress(StoreError):
+            await self.copies.look(SURVEY_SECONDS)
 
     async def save_copy(self) -> str:
         try:

@@ -185,17 +185,18 @@ class ClusterJoin:
 
     # --- after a failure ---
 
-    async def remove_entry(self, context: OperationContext) -> str:
+    async def remove_entry(self, context: OperationContext, *, may_have_joined: bool = False) -> str:
         """Remove the host from the cluster again. Returns what is left there, and how to remove it."""
         hostname = context.operation.hostname
         left = f"the cluster could not be checked for an entry of {hostname}"
         with trio.move_on_after(REMOVAL_SECONDS), suppress(ClusterFailed):
             cluster = await self._admin.cluster(context.password, avoid=hostname)
             left = leftovers(cluster, hostname, context.host.ip, added=was_added(context))
-            if left and not was_added(context):  # The record can be older than a join that has succeeded.
+            # The record can be older than a join that has succeeded.
+            if left and (may_have_joined or not was_added(context)):
                 return (
-                    f"{hostname} stays in the cluster, because this {context.operation.noun} has no record "
-                    f"of adding it. If it has joined, press “Mark as ready” on its page. If not, {left}"
+                    f"{hostname} stays in the cluster, because provd cannot tell whether it has joined. "
+                    f"If it has, press “Mark as ready” on its page. If not, {left}"
                 )
             if left and not context.membership.keep_entry:
                 await remove_node(context, self._admin)

@@ -317,7 +317,7 @@ CONFIRM_DEAD = Step(
     title="Make sure that the old system is off",
     do=_confirm_dead,
     is_irreversible=True,
-    undo=Undo(_undo_take_over, 30),
+    undo=Undo(_undo_take_over, 30, is_harmless=True),
     on_cancel=_on_early_cancel,
 )
 RENEW_KEY = Step(

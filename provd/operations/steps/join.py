@@ -150,8 +150,19 @@ async def _undo(context: Context) -> str:
     if context.revival is not None:
         left.append(_MAY_HAVE_CLUSTER.format(host=hostname))
     elif not context.is_first_node:
-        left.append(await context.services.join.remove_entry(context))
+        # Only the host can show that an old record of a half-done join is still true.
+        may_have_joined = bool(left) and context.was_paused
+        left.append(await context.services.join.remove_entry(context, may_have_joined=may_have_joined))
     return ". ".join(filter(None, left))
+
+
+def _if_skipped(context: Context) -> str:
+    if context.has_done(JOIN.name) or context.is_first_node:
+        return ""
+    return (
+        f"The cluster may list {context.node}. If it has not joined, switch it off, and run "
+        f"`pvecm delnode {context.node}` on another node."
+    )
 
 
 async def run_once(context: Context, command: str) -> str:
@@ -175,6 +186,8 @@ def _on_cancel(context: Context) -> Iterator[str]:
         yield f"If {host} has joined meanwhile, it stays in the cluster."
     elif context.membership.keep_entry:
         yield f"The cluster keeps the entry of {context.node} as an offline node."
+    elif context.was_paused:
+        yield f"provd removes {host} from the cluster only if it can undo the join on {host} itself."
     else:
         yield f"provd removes {host} from the cluster again. If that is impossible, the log has the commands."
 
@@ -189,7 +202,7 @@ JOIN = Step(
     do=_join,
     is_irreversible=True,
     when=CONFIRM.when,
-    undo=Undo(_undo, HOST_SECONDS + REMOVAL_SECONDS + 2),
+    undo=Undo(_undo, HOST_SECONDS + REMOVAL_SECONDS + 2, if_skipped=_if_skipped),
     on_cancel=_on_cancel,
 )
 FINISH_JOIN = Step(

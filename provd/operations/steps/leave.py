@@ -7,6 +7,7 @@ from attrs import evolve
 
 from provd.absence.arrivals import require_no_arrivals
 from provd.absence.gate import absence_of
+from provd.cluster.leave.leave import ENABLE_SERVICES
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, InventoryFailed
 from provd.domain.lifecycle import State
@@ -114,13 +115,19 @@ async def _leave_inventory(context: Context) -> str:
     return result
 
 
+def _if_skipped(context: Context) -> str:
+    if context.departure is None or context.departure.stage is not Stage.RELEASED:
+        return ""
+    return f"If the cluster still lists the old system of {context.node}, check whether {ENABLE_SERVICES}."
+
+
 RELEASE = Step(
     name="release",
     title="Wait until the cluster can do without it",
     do=_release,
     is_irreversible=True,
     when=lambda it: it.is_member,
-    undo=Undo(lambda context: context.services.leave.undo(context), 30),
+    undo=Undo(lambda context: context.services.leave.undo(context), 30, if_skipped=_if_skipped),
     on_cancel=_on_cancel,
 )
 RELEASE_FOR_REBUILD = evolve(RELEASE, do=_release_for_rebuild)

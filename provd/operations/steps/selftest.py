@@ -145,7 +145,7 @@ CREATE_MACHINE = Step(
     name="create_machine",
     title="Create the virtual machine",
     do=_create,
-    undo=Undo(_keep_or_destroy, DESTROY_SECONDS + 10),
+    undo=Undo(_keep_or_destroy, DESTROY_SECONDS + 10, is_harmless=True),
     on_cancel=_on_cancel,
 )
 START_MACHINE = Step(name="start_machine", title="Start the virtual machine", do=_start)

@@ -109,5 +109,9 @@ async def _unpin(context: Context) -> None:
 
 
 SNAPSHOT = Step(
-    name="snapshot", title="Save its settings", do=_take, when=lambda it: it.is_member, undo=Undo(_unpin, 5)
+    name="snapshot",
+    title="Save its settings",
+    do=_take,
+    when=lambda it: it.is_member,
+    undo=Undo(_unpin, 5, is_harmless=True),
 )

@@ -35,6 +35,10 @@ class Undo:
     seconds: float
     always: bool = False
     """It also runs if its step has not started, after all others."""
+    is_harmless: bool = False
+    """It changes none of the owner's machines, so a provd that is outdated or locked out also runs it."""
+    if_skipped: Callable[[Context], str] = lambda _: ""
+    """What stays if provd may not run it, unless a leftover says that."""
 
 
 @frozen(kw_only=True)

@@ -57,6 +57,10 @@ async def _clean_up(context: Context) -> None:
         await context.report(Event.KEY_REMOVED, "removed the temporary SSH key from the host")
 
 
+def _if_skipped(context: Context) -> str:
+    return "The temporary SSH key on the host expires within a day." if context.has_temporary_key else ""
+
+
 def _on_cancel(context: Context) -> Iterator[str]:
     state, host = context.host.state, context.operation.hostname
     if state in (State.INSTALLING, State.INSTALLED):
@@ -74,7 +78,7 @@ REMOVE_KEY = Step(
     name="remove_key",
     title="Remove the temporary SSH key",
     do=_remove,
-    undo=Undo(_clean_up, HOST_SECONDS + 2, always=True),
+    undo=Undo(_clean_up, HOST_SECONDS + 2, always=True, if_skipped=_if_skipped),
     on_cancel=_on_cancel,
     commits=Reason("the host is ready, but its guests may not have returned"),
 )

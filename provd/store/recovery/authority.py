@@ -20,6 +20,10 @@ class Authority:
         """Bring `refusal` up to date, within seconds."""
         await trio.lowlevel.checkpoint()
 
+    async def look_after_pause(self) -> None:
+        """Like `look`, for a state that may be from before recovery copies were turned on."""
+        await self.look()
+
     async def save_copy(self) -> str:
         """Save a recovery copy, if they are on. Returns why that failed. The caller sets the deadline."""
         await trio.lowlevel.checkpoint()

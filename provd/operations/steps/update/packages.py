@@ -221,6 +221,6 @@ INSTALL_UPDATES = Step(
     do=_install,
     is_irreversible=True,
     keeps_login=True,
-    undo=Undo(_undo_install, 15),
+    undo=Undo(_undo_install, 15, is_harmless=True),
     on_cancel=_on_cancel,
 )

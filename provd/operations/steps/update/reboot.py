@@ -116,6 +116,10 @@ async def _undo_restart(context: Context) -> None:
             await pauses.wait()
 
 
+def _restart_if_skipped(context: Context) -> str:
+    return "" if context.has_done(WAIT_FOR_BOOT.name) else f"{context.node} may still restart."
+
+
 def _restart_on_cancel(context: Context) -> Iterator[str]:
     if context.owes(shutdown.START_AGAIN.name):
         yield f"{context.node} goes on to shut its guests down, and then starts them again."
@@ -223,7 +227,7 @@ RESTART_MEMBER = Step(
     title="Restart it when the cluster can do without it",
     do=_restart,
     is_irreversible=True,
-    undo=Undo(_undo_restart, OFFLINE_SECONDS + 5),
+    undo=Undo(_undo_restart, OFFLINE_SECONDS + 5, if_skipped=_restart_if_skipped),
     on_cancel=_restart_on_cancel,
 )
 WAIT_FOR_BOOT = Step(name="wait_for_boot", title="Wait until it has started", do=_wait_for_boot)
