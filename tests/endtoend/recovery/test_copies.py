@@ -133,7 +133,7 @@ async def test_gets_provd_and_its_node_back_with_the_root_password_and_the_key(t
         over = await world.until_over(operation)
         assert (over["outcome"], over["detail"]) == ("done", "")
         assert changed(new, files) == {name for name in files if name.endswith(".link")}
-        await until(world, lambda now: not any(one["problem"] for one in now["places"]))
+        await until(world, lambda now: [one["problem"] or "" for one in now["places"]] == [""] * 3)
         assert copies_on(world, "pve3")[0].is_relative_to(new.root)
 
 
