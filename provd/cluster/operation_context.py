@@ -73,7 +73,7 @@ class OperationContext:
 
     @property
     def was_paused(self) -> bool:
-        """Then its record may lack what has happened since. A restore pauses it without a line in its log."""
+        """Then its record may lack what has happened since. Before 0.7.0, a restore logged no pause."""
         events = [Event.OPERATION_PAUSED, Event.OPERATION_RESUMED]
         is_logged = self.fleet.store.read(lambda db: activity.has_in(db, self.operation.id, events))
         return is_logged or bool(self.operation.paused)

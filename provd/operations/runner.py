@@ -166,15 +166,7 @@ class Operations:
         def write(change: Change) -> list[Operation]:
             paused = operations.pause_active(change.db, reason, states)
             for operation in paused:
-                change.note(
-                    NewActivity(
-                        event=Event.OPERATION_PAUSED,
-                        message=f"paused: {reason}. Check the host, then resume or cancel the operation",
-                        level=Level.WARNING,
-                        host_id=operation.host_id,
-                        operation_id=operation.id,
-                    )
-                )
+                change.note(operations.pause_note(operation, reason))
             return paused
 
         saved = await until_available("the pause of all operations", partial(self._fleet.change, write))

@@ -13,6 +13,7 @@ from itertools import pairwise
 
 from attrs import frozen
 
+from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import Conflict, NotFound, Reason
 from provd.domain.hosts import Host, HostId, Mac, OperationId
 from provd.domain.lifecycle import ALL_STATES, State
@@ -119,6 +120,16 @@ def pause_active(db: Db, reason: str, states: Collection[State] = ALL_STATES) ->
         if one.host_id is not None:
             hosts.disarm(db, one.host_id)
     return paused
+
+
+def pause_note(operation: Operation, reason: str) -> NewActivity:
+    return NewActivity(
+        event=Event.OPERATION_PAUSED,
+        message=f"paused: {reason}. Check the host, then resume or cancel the operation",
+        level=Level.WARNING,
+        host_id=operation.host_id,
+        operation_id=operation.id,
+    )
 
 
 def resume(db: Db, operation_id: OperationId) -> Operation:

@@ -22,6 +22,7 @@ from provd.recovery.copies import Copies
 from provd.recovery.copy_file import file_name
 from provd.store import operations, steps
 from provd.store.database import now
+from provd.store.recovery import takeover
 from recovery.test_authority import NotYetKnown
 from web.conftest import parts
 from web.page_lab import host_in, register
@@ -45,6 +46,12 @@ async def test_an_added_node_may_have_joined(
         await parts.operations.pause("a test")
     left = await JOIN.undo.do(about_to_join)
     assert (admin.remove_node.called, "pvecm delnode pve1" in left) == (not stays, stays)
+
+
+async def test_the_pause_by_a_restore_is_remembered(parts, about_to_join):
+    assert not about_to_join.was_paused
+    await parts.store.write(lambda db: takeover.stand_still(db, "a restore"))
+    assert about_to_join.was_paused
 
 
 async def test_a_superseded_provd_only_names_what_is_left(parts, monkeypatch):

@@ -5,9 +5,9 @@ from typing import Any
 
 from provd.domain.health import Reading
 from provd.domain.operations import Operation
-from provd.store import auth, operations
+from provd.store import activity, auth, operations
 from provd.store.cluster import node_readings, renewals
-from provd.store.database import Db
+from provd.store.database import Db, now
 
 Kept = Mapping[str, Sequence[dict[str, Any]]]
 
@@ -45,7 +45,8 @@ def stand_still(db: Db, reason: str) -> list[Operation]:
     db.execute("DELETE FROM boot_once")
     # The copy has a dead node as online. The names stay, so that provd misses a node that has left since.
     node_readings.replace_all(db, dict.fromkeys(node_readings.everyone(db), Reading(expected=True)))
-    operations.pause_active(db, reason)
+    for operation in operations.pause_active(db, reason):
+        activity.append(db, operations.pause_note(operation, reason), now())
     return list(operations.active(db))
 
 
