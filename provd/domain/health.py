@@ -35,6 +35,9 @@ class Status(StrEnum):
     WELL = "well"
 
 
+AT_WORK = (Status.REBUILDING, Status.UPDATING, Status.RESTARTING, Status.REMOVING)
+
+
 class Vote(StrEnum):
     """Of the QDevice, for one node."""
 

@@ -17,7 +17,7 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.alarms import Acceptance, Alarm
 from provd.domain.duties import Duty
 from provd.domain.errors import Conflict, NotFound, StoreUnavailable
-from provd.domain.health import Contact, Status
+from provd.domain.health import AT_WORK, Contact
 from provd.health.concerns import Concern, Finding, Unseen
 from provd.health.nodes import NodeReport
 from provd.store import hosts, notifications
@@ -41,8 +41,6 @@ JUDGE = Duty(
     catch_up=timedelta(minutes=2),
     is_vital=True,
 )
-
-_AT_WORK = (Status.REBUILDING, Status.UPDATING, Status.RESTARTING, Status.REMOVING)
 
 
 class Turn(Enum):
@@ -127,7 +125,7 @@ class Judge:
             return
         for key, alarm in self._alarms.items():
             node = reports.get(alarm.hostname)
-            if node and (node.reading.contact is not Contact.ONLINE or node.health.status in _AT_WORK):
+            if node and (node.reading.contact is not Contact.ONLINE or node.health.status in AT_WORK):
                 continue
             if any(one.hides(alarm) for one in unseen):
                 continue
@@ -218,7 +216,7 @@ def _grace_seconds(concern: Concern, turn: Turn) -> float:
 def _explains_trouble(node: NodeReport) -> bool:
     """One cause makes one alarm, and planned work makes none."""
     is_missed = node.reading.contact is not Contact.ONLINE and node.health.is_trouble
-    return is_missed or node.health.status in _AT_WORK
+    return is_missed or node.health.status in AT_WORK
 
 
 def _facts(concern: Concern) -> frozenset[str]:

@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.cluster.status.health import missing_vote
 from provd.domain.cluster.cluster import Survey
-from provd.domain.health import Contact, QDevice, Status, Vote, lost_votes
+from provd.domain.health import AT_WORK, Contact, QDevice, Vote, lost_votes
 from provd.domain.text.untrusted_json import one_line
 from provd.health.concerns import CHECK_CLUSTER, Concern, Finding, Unseen
 from provd.health.nodes import NodeReport
@@ -16,8 +16,6 @@ from provd.updates.replies import named_facts
 
 GRACE, GRACE_AT_WORK = timedelta(minutes=12), timedelta(hours=1)
 """It takes two readings, because the server may restart. As a guest, it can be off with its node."""
-
-_AT_WORK = (Status.REBUILDING, Status.UPDATING, Status.RESTARTING, Status.REMOVING)
 
 
 def parse_qdevice(done: Completed) -> QDevice | None:
@@ -40,7 +38,7 @@ def parse_qdevice(done: Completed) -> QDevice | None:
 
 def of_qdevice(reports: Collection[NodeReport], survey: Survey | None) -> Iterator[Finding]:
     """The survey stands in if provd cannot read any node over SSH."""
-    idle = {one.name: one.reading for one in reports if one.health.status not in _AT_WORK}
+    idle = {one.name: one.reading for one in reports if one.health.status not in AT_WORK}
     online = {name: one for name, one in idle.items() if one.contact is Contact.ONLINE}
     seen = {name: one for name, one in online.items() if one.pools_at and not one.pools_error}
     lost, cluster = lost_votes(seen), survey.cluster if survey is not None else None
