@@ -1,7 +1,7 @@
 """Writes copies to the nodes and the directory: daily, and after important changes."""
 
 import os
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Mapping
 from contextlib import suppress
 from datetime import datetime, timedelta
 from functools import partial
@@ -10,7 +10,7 @@ from shutil import rmtree
 from tempfile import TemporaryDirectory
 
 import trio
-from attrs import define, evolve, field, frozen
+from attrs import define, evolve, field
 
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.connection import ClusterConnection
@@ -19,15 +19,15 @@ from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.duties import Record
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, StoreError
 from provd.domain.health import Contact
-from provd.domain.text.wording import listed
 from provd.recovery import directory, nodes, swap
 from provd.recovery.contents import Contents
 from provd.recovery.copy_file import file_name
 from provd.recovery.duties import COPIES, COPY_DIRECTORY
 from provd.recovery.history import ANYWHERE, History, give_up_newer, holds_back, remember
-from provd.recovery.holders import HOLDERS, Survey, spread
+from provd.recovery.holders import Survey, spread
 from provd.recovery.key import CopyKey
 from provd.recovery.lockout import MESSAGE, Lockout
+from provd.recovery.places import Copy, place_of_directory, record_directory, record_nodes
 from provd.recovery.survival import OUTDATED_ADVICE, outdated_message
 from provd.store.cluster import node_readings
 from provd.store.database import now
@@ -59,13 +59,6 @@ IMPORTANT = (
 _CONTEXT = "recovery/key"
 
 
-@frozen
-class _Copy:
-    file: Path
-    taken_at: datetime
-    mark: str
-
-
 @define(kw_only=True, eq=False)
 class Copies:
     contents: Contents
@@ -75,9 +68,9 @@ class Copies:
     fleet: Fleet
     lock: trio.Lock = field(init=False, factory=trio.Lock)
     """Nothing that holds it waits long for the directory, except for a recovery."""
-    _latest: _Copy | None = field(init=False, default=None)
+    _latest: Copy | None = field(init=False, default=None)
     """All places get the same file, so a recovery from one of them finds nothing newer in another."""
-    _offered: _Copy | None = field(init=False, default=None)
+    _offered: Copy | None = field(init=False, default=None)
     """To the directory."""
     _tried: tuple[str, frozenset[str]] | None = field(init=False, default=None)
     """The mark, and the nodes that were online, at the last attempt."""
@@ -404,7 +397,7 @@ class Copies:
         try:
             if copy is None:
                 self._drop_latest()
-                copy = _Copy(await self._write(self._work / "latest"), now(), mark)
+                copy = Copy(await self._write(self._work / "latest"), now(), mark)
         except (StoreError, OSError) as exc:
             holders, problems = list[str](), dict.fromkeys([*survey.files, *survey.problems], str(exc))
             if not problems:
@@ -413,25 +406,7 @@ class Copies:
             present = [one.name for one in self._stored_places if not one.problem]
             holders, problems = await spread(self.admin.open_node, copy.file, survey, self.history, present)
 
-        def save(change: Change) -> None:
-            known = {one.name: one for one in recovery.places(change.db)}
-            before = {name: known.get(name) or Place(name=name, kind=Kind.NODE) for name in members}
-            recovery.forget_places(change.db, Kind.NODE)
-            for name, one in before.items():
-                one = evolve(one, problem=problems.get(name, ""), is_offline=False)
-                if copy is not None and name in holders:
-                    one = evolve(one, taken_at=copy.taken_at, is_elsewhere=name in survey.elsewhere)
-                elif name not in problems:
-                    if len(holders) == HOLDERS:
-                        continue
-                    one = one.offline()
-                recovery.put_place(change.db, one)
-            if copy is not None:
-                recovery.update(change.db, tried_at=copy.taken_at, mark=copy.mark)
-            done = [name for name in holders if copy and copy.file.name not in survey.files[name]]
-            _report(change, sorted(done), before.values(), problems)
-
-        await self.fleet.change(save)
+        await self.fleet.change(partial(record_nodes, copy, members, survey, holders, problems))
         self._latest = copy
         return problems
 
@@ -447,21 +422,14 @@ class Copies:
         except (StoreError, OSError) as exc:
             problem = str(exc)
 
-        def save(change: Change) -> None:
-            state = recovery.state(change.db)
-            if state.directory == path and state.sealed_key is not None:
-                before = _in_directory(recovery.places(change.db), path)
-                recovery.put_place(change.db, new or evolve(before, problem=problem))
-                _report(change, [path] if new else [], [before], {} if new else {path: problem})
-
         if new or problem:
-            await self.fleet.change(save)
+            await self.fleet.change(partial(record_directory, path, new, problem))
         return problem
 
     async def _put_in_directory(self, path: str, names: Collection[str]) -> Place | None:
         """None: it has the last copy already. Raises `Conflict`, `StoreError` and `OSError`."""
         async with self.lock:  # A copy that is under way comes first.
-            place = _in_directory(self._stored_places, path)
+            place = place_of_directory(self._stored_places, path)
             is_current = place.taken_at == self.state.tried_at and not self._is_older_than(COPIES.every)
         if is_current and not place.problem and self.history.own(names, path):
             return None
@@ -522,20 +490,3 @@ def _note(change: Change, message: str, level: Level = Level.INFO) -> None:
 
 def _in_words(problems: Mapping[str, str]) -> str:
     return "; ".join(f"{name}: {problem}" for name, problem in problems.items())
-
-
-def _in_directory(places: Iterable[Place], path: str) -> Place:
-    return next((one for one in places if one.name == path), Place(name=path, kind=Kind.DIRECTORY))
-
-
-def _report(
-    change: Change, done: Sequence[str], before: Iterable[Place], problems: Mapping[str, str]
-) -> None:
-    """Each place is reported when it begins to fail."""
-    if done:
-        message = f"saved and verified a copy of provd on {listed(done)}"
-        change.note(NewActivity(event=Event.RECOVERY_COPIED, message=message))
-    for one in before:
-        if one.name in problems and not one.has_failed:
-            message = f"no copy of provd was saved on {one.name}: {problems[one.name]}"
-            change.note(NewActivity(event=Event.RECOVERY_NOT_COPIED, message=message, level=Level.WARNING))
