@@ -77,6 +77,7 @@ class Home:
         async def run():
             with trio.CancelScope() as self._running:
                 await daemon.run(load_settings(self.lab.configuration, self._environ), self._environ)
+            assert self._running.cancel_called, "a signal to the test has stopped the daemon"
             trio.lowlevel.remove_instrument(self.parts.loop_delay)
             self.parts = None
 
