@@ -78,6 +78,19 @@ async def test_a_success_in_the_future_is_due_and_hides_no_gap(store, clock):
     assert await verdict(fleet) is Verdict.CATCHING_UP
 
 
+async def test_a_clock_that_is_set_back_during_an_attempt_makes_no_gap(store, clock, nursery):
+    async def work(_):
+        clock.start -= 300 * DAY
+        fleet.duties.standings()
+        return "no route"
+
+    fleet = start(store, work=work, at_start=True)
+    await fleet.duties.report(DAILY)
+    nursery.start_soon(run_duties, fleet)
+    await clock.run(MINUTE / 2)
+    assert (await verdict(fleet), fleet.duties.record(DAILY).failures) == (Verdict.ON_TIME, 1)
+
+
 async def test_an_excuse_renews_only_a_chance_that_was_not_used(store, clock):
     await verdict(start(store))
     clock.start += 7 * DAY

@@ -83,4 +83,5 @@ async def _attempt(
         except* Exception as group:
             error = report_failure(fleet, f"the duty {duty.name}", group)
     if not error or assignment.is_owed(subject):
-        await fleet.duties.report(duty, subject, error=error, began=began)
+        # The clock may have been set back meanwhile.
+        await fleet.duties.report(duty, subject, error=error, began=min(began, now()))
