@@ -37,7 +37,7 @@ class Duty:
     can_accept: bool = False
     """The owner may decide to do without it."""
     covered_by: tuple[str, ...] = ()
-    """The names of concerns that say more about the same gap."""
+    """The names of concerns that say more about the same gap. `NAME:{subject}` has it among its facts."""
     event: Event = Event.CONCERN_BEGAN
     advice: str = "Read `journalctl -u provd`, and restart provd if it names no cause."
     label: str = "Check provd"

@@ -33,7 +33,11 @@ def of_duties(
     for one in sorted(behind, key=lambda one: one.record.late_since or one.record.gap_since):
         duty, error = one.duty, (one.subject, one.record.error)
         causes = duty.covered_by if duty.is_vital else (*duty.covered_by, *COMMON_CAUSES)
-        is_covered = any((name, subject) in known for name in causes for subject in ("", one.subject))
+        is_covered = any(
+            (name.format(subject=one.subject), subject) in known
+            for name in causes
+            for subject in ("", one.subject)
+        )
         # A node that refuses SSH fails several duties alike. Programs may wait for an event of its own.
         is_repeated = duty.of_nodes and error in errors and duty.event is Event.CONCERN_BEGAN
         if one.verdict is not Verdict.OVERDUE or is_covered or is_repeated:
@@ -87,7 +91,8 @@ def _explained_by(concern: Concern) -> list[tuple[str, str]]:
     """Pairs of an entry of `covered_by` and a subject. A concern about several nodes has them as facts."""
     if concern.name in COMMON_CAUSES and concern.check is not None and not concern.check.blocks:
         return []  # A database that was deleted and written again stops nothing.
-    return [(concern.id, ""), *((concern.name, one) for one in (concern.subject, *concern.facts))]
+    ids = [concern.id, *(f"{concern.name}:{one}" for one in concern.facts)]
+    return [*((one, "") for one in ids), *((concern.name, one) for one in (concern.subject, *concern.facts))]
 
 
 def vital_check(standing: Standing) -> Check:

@@ -23,5 +23,6 @@ COPY_DIRECTORY = evolve(
     COPIES,
     name="copy_directory",
     done="saved a copy of itself in {subject}",
+    covered_by=("recovery:{subject}",),
     advice='Start the NAS, name another directory, or go without one: `provd recovery directory ""`.',
 )

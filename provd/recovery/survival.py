@@ -32,7 +32,9 @@ def outdated_message(state: State) -> str:
 def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check | None:
     """While copies are on. None: all is well."""
     evidence = "; ".join(f"{one.name}: {one.problem}" for one in places if one.problem)
+    failing = [one.name for one in places if one.has_failed]
     if message := overdue(state, places, at):
+        message += f". The last one was not saved on {', '.join(failing)}" if failing else ""
         return warning(NAME, f"{message}.", evidence, "Run `provd recovery copy`, or download a copy.")
     if not any(_is_fresh(one, at) and not one.is_offline for one in places):
         return warning(
@@ -41,7 +43,7 @@ def check_copies(state: State, places: Sequence[Place], at: datetime) -> Check |
             evidence,
             "Name a directory on a NAS, or download a copy to another machine.",
         )
-    if failing := [one.name for one in places if one.has_failed]:
+    if failing:
         message = f"The last copy of provd was not saved on {', '.join(failing)}."
         advice = "Correct that, and run `provd recovery copy`."
         if state.directory in failing:

@@ -8,9 +8,12 @@ from attrs import evolve
 
 from health.test_judge import lab as lab
 from provd.domain.activity import Event
+from provd.domain.duties import Record, Standing, Verdict
 from provd.health.concerns import Concern
 from provd.health.copies import of_copies
+from provd.health.duties import of_duties
 from provd.recovery.copy_file import file_name
+from provd.recovery.duties import COPY_DIRECTORY
 from provd.recovery.recovery import Recovery
 from provd.store.database import now, open_store
 from provd.store.recovery import recovery
@@ -54,3 +57,14 @@ def recovery_with(tmp_path, days, place, is_outdated=False):
         contents=SimpleNamespace(access=SimpleNamespace(exists=True, is_lost=False)),
     )
     return Recovery(copies=copies, search=None, restorer=None, handover=SimpleNamespace(is_owed=False))
+
+
+@pytest.mark.parametrize(("failing", "is_shown"), [("pve1", True), ("/nas", False)])
+def test_only_a_concern_that_names_the_directory_covers_its_duty(tmp_path, failing, is_shown):
+    for days in (1, 3):
+        others = list(of_copies(recovery_with(tmp_path, days, {"name": failing, "problem": "hangs"})))
+        assert failing in others[0].message
+        late = Standing(
+            duty=COPY_DIRECTORY, subject="/nas", record=Record(owed_since=now()), verdict=Verdict.OVERDUE
+        )
+        assert [isinstance(one, Concern) for one in of_duties([late], [], others)] == [is_shown]

@@ -102,7 +102,11 @@ class Home:
         for seconds in STEPS:
             await self.clock.until(lambda: not self._is_changing())
             await self.clock.skip(seconds)
-        await self.clock.until(lambda: not self._is_changing())
+        await self.clock.until(lambda: not (self._is_changing() or self._is_copying()))
+
+    def _is_copying(self):
+        """A stride would end the minute of a hanging node and the hour of the whole attempt at once."""
+        return self.parts is not None and self.parts.recovery.copies.lock.locked()
 
     def _is_changing(self):
         if self.parts is None:

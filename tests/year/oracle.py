@@ -16,7 +16,7 @@ ALARMS = {
     NODE: {"node.offline"},
     SETTINGS: {"snapshots"},
     UPDATES: {"updates", "no_updates"},
-    COPIES: {"copies", "copy_directory", "recovery:failing"},
+    COPIES: {"copies", "copy_directory", "recovery:failing", "recovery:overdue"},
     POOLS: {"pools", "unknown"},
     WINDOW: {"schedule"},
     CLOCK: {"clock"},
