@@ -168,6 +168,7 @@ class Story:
         await self.clock.until(lambda: home.parts is not former)
         await home.linger()
         self.oracle.newer_copies = set()
+        self.oracle.look()  # The recovered provd may have used a window that is open.
 
     async def _pass(self, time, stride=STRIDE):
         for _ in range(time // stride):
