@@ -148,6 +148,11 @@ def get(db: Db, operation_id: OperationId) -> Operation:
     return _operation(row)
 
 
+def several(db: Db, ids: Iterable[OperationId]) -> list[Operation]:
+    query = f"{_OPERATION} WHERE id IN (SELECT value FROM json_each(?))"
+    return [_operation(row) for row in db.execute(query, (json.dumps(list(ids)),))]
+
+
 def active_on(db: Db, host_id: HostId) -> Operation | None:
     row = db.execute(f"{_OPERATION} WHERE host_id = ? AND outcome IS NULL", (host_id,)).fetchone()
     return _operation(row) if row is not None else None

@@ -1,0 +1,147 @@
+"""Puts rollouts, operations and the windows of the schedule together as runs.
+
+None of these rows expires, and the history reads nothing from the log, which does.
+"""
+
+import json
+import sqlite3
+from bisect import bisect_right
+from collections.abc import Sequence
+from datetime import datetime
+
+from attrs import Factory, evolve, frozen
+
+from provd.domain.cluster.schedule import STARTED_BY, RunResult
+from provd.domain.cluster.update_results import Attempt, History, RunState, UpdateRun
+from provd.domain.hosts import OperationId
+from provd.domain.operations import Kind, Outcome
+from provd.store import operations
+from provd.store.cluster import update_results
+from provd.store.database import Db, moment, optional_moment, timestamp
+
+_ROLLOUTS = """
+    SELECT 'rollout' AS type, renewals.id, kind, started_by, started_at, ended_at, paused, closes_at,
+           result, message
+      FROM renewals LEFT JOIN scheduled_runs ON at = ended_at AND result IN ('failed', 'unfinished')
+     WHERE kind IN ('update', 'restart') ORDER BY started_at, renewals.id"""
+_OPERATIONS = """
+    SELECT 'operation' AS type, id, kind, started_at FROM operations WHERE kind IN ('update', 'restart')"""
+_WINDOWS = """
+    SELECT 'window' AS type, id, at AS started_at, result, message FROM scheduled_runs
+     WHERE result IN ('not_started', 'up_to_date')"""
+
+
+@frozen
+class _Outline:
+    """Enough of a run to sort and filter it."""
+
+    row: sqlite3.Row
+    ids: list[OperationId] = Factory(list)
+
+
+def history(db: Db, *, package: str = "", limit: int = 20, offset: int = 0) -> History:
+    """With `package`, only the attempts that have changed a package with that text in its name."""
+    wanted = update_results.changing(db, package) if package.strip() else None
+    found = [one for one in _outlines(db) if wanted is None or not wanted.isdisjoint(one.ids)]
+    runs, has_more = _runs(db, found[offset : offset + limit]), len(found) > offset + limit
+    if wanted is None:
+        return History(runs=runs, has_more=has_more)
+    runs = tuple(
+        evolve(run, attempts=tuple(one for one in run.attempts if one.operation.id in wanted)) for run in runs
+    )
+    return History(runs=runs, has_more=has_more, unsearched=update_results.count_unsearched(db))
+
+
+def rollout_ended_at(db: Db, at: datetime) -> UpdateRun | None:
+    rollouts = (one for one in _outlines(db) if one.row["type"] == "rollout")
+    return next(iter(_runs(db, [one for one in rollouts if one.row["ended_at"] == timestamp(at)])), None)
+
+
+def _outlines(db: Db) -> list[_Outline]:
+    """The newest first. An operation belongs to the rollout of its kind during which it has started."""
+    rollouts = [_Outline(row) for row in db.execute(_ROLLOUTS)]
+    found = [*rollouts, *(_Outline(row) for row in db.execute(_WINDOWS))]
+    starts = [one.row["started_at"] for one in rollouts]
+    for row in db.execute(_OPERATIONS):
+        at = row["started_at"]
+        last = rollouts[count - 1] if (count := bisect_right(starts, at)) else None
+        if last and last.row["kind"] == row["kind"] and at <= (last.row["ended_at"] or at):
+            last.ids.append(row["id"])
+        else:
+            found.append(_Outline(row, [row["id"]]))
+    return sorted(found, key=lambda one: (one.row["started_at"], one.row["id"]), reverse=True)
+
+
+def _runs(db: Db, outlines: Sequence[_Outline]) -> tuple[UpdateRun, ...]:
+    ids = [number for one in outlines for number in one.ids]
+    results = update_results.of_each(db, ids)
+    attempts = {one.id: Attempt(one, results[one.id]) for one in operations.several(db, ids)}
+    turns = db.execute(
+        """SELECT renewal_id, host_id, hostname FROM renewal_hosts JOIN hosts ON id = host_id
+            WHERE renewal_id IN (SELECT value FROM json_each(?)) ORDER BY position""",
+        (json.dumps([one.row["id"] for one in outlines if one.row["type"] == "rollout"]),),
+    ).fetchall()
+
+    def run(row: sqlite3.Row, own: Sequence[Attempt]) -> UpdateRun:
+        if row["type"] == "rollout":
+            return _rollout(row, own, [one for one in turns if one["renewal_id"] == row["id"]])
+        return _single(own[0]) if own else _window(row)
+
+    return tuple(run(one.row, [attempts[number] for number in sorted(one.ids)]) for one in outlines)
+
+
+def _window(row: sqlite3.Row) -> UpdateRun:
+    return UpdateRun(
+        key=f"window-{row['id']}",
+        state=RunState.SKIPPED if row["result"] == RunResult.NOT_STARTED else RunState.UP_TO_DATE,
+        started_by=STARTED_BY,
+        is_scheduled=True,
+        started_at=moment(row["started_at"]),
+        ended_at=moment(row["started_at"]),
+        reason=row["message"].removeprefix("the scheduled update did not start: "),
+    )
+
+
+def _single(attempt: Attempt) -> UpdateRun:
+    one = attempt.operation
+    return UpdateRun(
+        key=f"operation-{one.id}",
+        kind=one.kind,
+        state=RunState(one.outcome or (RunState.PAUSED if one.paused else RunState.RUNNING)),
+        started_by=one.started_by,
+        started_at=one.started_at,
+        ended_at=one.finished_at,
+        reason=(one.paused or one.reason.cause).rstrip("."),
+        attempts=(attempt,),
+    )
+
+
+def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], turns: Sequence[sqlite3.Row]) -> UpdateRun:
+    last = {one.operation.hostname: one.operation for one in attempts}.values()
+    reached = {one.operation.host_id for one in attempts}
+    waiting = tuple(one["hostname"] for one in turns if one["host_id"] not in reached)
+    ended_at, reason = optional_moment(row["ended_at"]), ""
+    if ended_at is None or any(one.active for one in last):
+        state, reason, ended_at = RunState.PAUSED if row["paused"] else RunState.RUNNING, row["paused"], None
+    elif row["result"]:
+        state, reason = RunState(row["result"]), row["message"]
+    elif broken := [one for one in last if one.outcome is not Outcome.DONE]:
+        has_failed = any(one.outcome is Outcome.FAILED for one in broken)
+        state = RunState.FAILED if has_failed else RunState.CANCELLED
+        reason = "; ".join(f"{one.hostname}: {one.reason.cause.rstrip('.')}" for one in broken)
+    elif waiting or not attempts:
+        state, reason = RunState.UNFINISHED, f"it ended before {', '.join(waiting) or 'the first node'}"
+    else:
+        state = RunState.DONE
+    return UpdateRun(
+        key=f"rollout-{row['id']}",
+        kind=Kind(row["kind"]),
+        state=state,
+        started_by=row["started_by"],
+        is_scheduled=row["closes_at"] is not None,
+        started_at=moment(row["started_at"]),
+        ended_at=ended_at,
+        reason=reason,
+        attempts=tuple(attempts),
+        not_reached=waiting,
+    )
