@@ -13,7 +13,7 @@ from provd.deprecated import routes as deprecated_routes
 from provd.domain.errors import NotFound
 from provd.store import activity
 from provd.store.database import Db
-from provd.web import image_downloads, images
+from provd.web import image_downloads, images, navigation
 from provd.web.cluster import cluster, connection, forecast, renewal, schedule, servers, updates
 from provd.web.daemon_parts import Parts
 from provd.web.hosts import (
@@ -111,7 +111,7 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(boot_trail.blueprint(parts.fleet, parts.trail, parts.boot.recorder))
     app.register_blueprint(power.blueprint(parts.power))
     app.register_blueprint(boot_once.blueprint(parts.tool_starter))
-    pages = Pages(parts.server_types, parts.store, lambda: recovery_page.nodes_at_risk(parts))
+    pages = Pages(parts.server_types, parts.store, lambda: navigation.counts(parts))
     app.register_blueprint(images.blueprint(parts.image_jobs, pages))
     app.register_blueprint(
         image_downloads.blueprint(parts.config, parts.image_jobs, parts.cluster_connection.survey)

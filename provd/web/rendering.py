@@ -5,7 +5,7 @@ While a page is open, `static/events/refresh.js` requests it again after each ev
 header `X-Fragment` and gets only the page's content, which the browser merges into the open page.
 """
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from datetime import datetime
 from functools import cache
 from hashlib import blake2b
@@ -26,7 +26,7 @@ from provd.domain.text.wording import capitalized, counted, size
 from provd.store import activity
 from provd.store.database import Store, now
 from provd.web.http import assets
-from provd.web.json_views import NodeHealthView, View, activity_view, rfc3339
+from provd.web.json_views import NodeHealthView, View, rfc3339
 from provd.web.words import prose, source_words
 
 RECENT = 50
@@ -38,16 +38,33 @@ DRAWER_LINES = 100
 THEMES = ("light", "dark")
 """The themes that users can select instead of the system's."""
 
+
+@frozen
+class Tab:
+    href: str
+    name: str
+    icon: str
+    counted: str = ""
+    """What its number means."""
+
+
 NAVIGATION = (
-    ("/", "Hosts"),
-    ("/cluster", "Cluster"),
-    ("/recovery", "Recovery"),
-    ("/images", "Images"),
-    ("/doctor", "Doctor"),
-    ("/access", "Access"),
-    ("/settings", "Settings"),
+    Tab("/", "Overview", "overview"),
+    Tab("/add", "Add a machine", "add", "discovered"),
+    Tab("/updates", "Updates", "installing", "with updates"),
+    Tab("/recovery", "Recovery", "recovery", "at risk"),
 )
-"""The pages linked in the header."""
+
+MENU = {
+    "/settings": "Settings",
+    "/cluster": "Cluster",
+    "/images": "Images",
+    "/doctor": "Doctor",
+    "/access": "Access",
+}
+FOR_ADMINS = ("/settings", "/access")
+
+PAGE_NAMES = {one.href: one.name for one in NAVIGATION} | MENU
 
 
 @frozen
@@ -56,12 +73,12 @@ class Pages:
 
     server_types: ServerTypes
     store: Store
-    nodes_at_risk: Callable[[], int] = lambda: 0
+    counts: Callable[[], Mapping[str, int]] = dict
+    """The numbers in the navigation."""
 
     def open(self, template: str) -> "Page":
         """Call this before reading the data of the page. Later changes then arrive as events."""
-        after, newest = self.store.read(lambda db: (activity.bounds(db)[1], activity.latest(db, 1)))
-        return Page(self, template, after, activity_view(newest[0]) if newest else None)
+        return Page(self, template, self.store.read(activity.bounds)[1])
 
     async def missing(self, error: NotFound) -> Response:
         """The error handler for pages: a 404 page."""
@@ -77,8 +94,6 @@ class Page:
     template: str
     after: int
     """The newest activity row on the page, after which its event stream starts."""
-    newest: View | None
-    """That row for the drawer; None if there is none."""
 
     def draw(self, **context: object) -> Response:
         return respond(self.render(**context))
@@ -91,6 +106,7 @@ class Page:
             .get_template(self.template)
             .render(
                 layout="fragment.html" if content_only else "base.html",
+                banner=g.get("banner", ""),
                 actor=g.actor,
                 role=g.visitor.role,
                 auth_off=g.auth_off,
@@ -99,17 +115,28 @@ class Page:
                 # Without a time, the browser adds the durations, so that unchanged pages are identical.
                 now="" if content_only else rfc3339(now()),
                 after=self.after,
-                newest=self.newest,
                 drawer_lines=DRAWER_LINES,
                 assets=assets.version(),
                 theme=chosen_theme(),
                 navigation=NAVIGATION,
-                nodes_at_risk=0 if content_only else self.pages.nodes_at_risk(),
+                page_counts=self.pages.counts(),
+                settings_menu=menu_for(g.visitor.role),
                 here=request.path,
-                section="/" if request.path.startswith(("/hosts/", "/ops/")) else "",
+                section=section_of(request.path),
                 **context,
             )
         )
+
+
+def menu_for(role: str) -> Mapping[str, str]:
+    return {href: name for href, name in MENU.items() if role == "admin" or href not in FOR_ADMINS}
+
+
+def section_of(path: str) -> str:
+    """The page of the navigation that `path` belongs to."""
+    if path.startswith(("/hosts/", "/ops/")):
+        return "/add" if path.endswith(("/add", "/join")) else "/"
+    return f"/{path.split('/')[1]}"
 
 
 def respond(html: str) -> Response:
@@ -163,7 +190,7 @@ def environment() -> Environment:
         "kind": kind_words,
         "check": check_words,
         "counted": counted,
-        "page": lambda href: dict(NAVIGATION).get(urlsplit(href).path, "the page"),
+        "page": lambda href: PAGE_NAMES.get(urlsplit(href).path, "the page"),
         "source": source_words,
         "prose": prose,
         "group": group,

@@ -1,11 +1,10 @@
-// The activity drawer at the bottom of every page: the newest line, and the last hundred when it is open.
+// The activity drawer at the bottom of every page: the last hundred lines.
 
 import { fragment } from "./api.js";
-import { setText, tick } from "./clock.js";
 import { coalesced } from "./coalesced.js";
 import { follow } from "../events/live.js";
 import { merge } from "../events/refresh.js";
-import { byId, part } from "./view.js";
+import { byId } from "./view.js";
 
 const STATE = "drawer";
 
@@ -14,16 +13,6 @@ const toggle = byId("drawer-toggle");
 
 // What had the focus before the keyboard opened the drawer.
 let before = null;
-
-function showNewest({ at, level, hostname, message }) {
-  const newest = byId("newest");
-  newest.dataset.level = level;
-  newest.querySelector("time").dateTime = at;
-  setText(part(newest, "level"), level === "info" ? "" : level);
-  setText(part(newest, "host"), hostname);
-  setText(part(newest, "message"), message);
-  tick(newest);
-}
 
 const fill = coalesced(async () => {
   merge(byId("drawer-lines"), await fragment("GET", `/api/activity?limit=${drawer.dataset.limit}`));
@@ -74,8 +63,6 @@ function close() {
 
 export function wireDrawer() {
   toggle.addEventListener("click", () => remember(!isOpen()));
-  // A larger target than the button, unless somebody selects its text.
-  byId("newest").addEventListener("click", () => getSelection().isCollapsed && remember(!isOpen()));
   drawer.addEventListener("keydown", (event) => {
     if (event.key !== "Escape" || !isOpen()) return;
     event.preventDefault();
@@ -84,9 +71,7 @@ export function wireDrawer() {
   byId("drawer-level").addEventListener("change", ({ target }) => {
     byId("drawer-scroll").dataset.show = target.value;
   });
-  follow((activity) => {
-    showNewest(activity);
-    if (isOpen()) fill();
-  }, () => isOpen() && fill());
+  const update = () => isOpen() && fill();
+  follow(update, update);
   show(remembered());
 }

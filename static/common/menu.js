@@ -1,4 +1,4 @@
-// Menus of buttons: <details class="menu">. They close after a choice, a click elsewhere or Escape.
+// Menus of buttons: <details class="menu">. They close after a choice, a click or focus elsewhere, or Escape.
 
 const openMenu = () => document.querySelector(".menu[open]");
 
@@ -7,9 +7,15 @@ export function wireMenus() {
   addEventListener("click", ({ target }) => {
     const menu = openMenu();
     if (!menu || target.closest("summary")?.parentElement === menu) return;
+    if (menu.contains(target) && !target.closest("a, button")) return;
     menu.open = false;
     if (menu.contains(target)) menu.querySelector("summary").focus();
   }, true);
+  addEventListener("focusin", ({ target }) => {
+    const menu = openMenu();
+    // Safari gives the focus of a clicked button to an ancestor.
+    if (menu && !menu.contains(target) && !target.contains(menu)) menu.open = false;
+  });
   addEventListener("keydown", ({ key }) => {
     const menu = openMenu();
     if (!menu || key !== "Escape") return;

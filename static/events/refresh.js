@@ -78,6 +78,7 @@ async function load() {
   removeBlanks(main);
   removeBlanks(next);
   Idiomorph.morph(main, next, MORPH);
+  Idiomorph.morph(document.getElementById("navigation"), page.getElementById("navigation"));
   document.title = page.title;
   main.dispatchEvent(new Event("refreshed"));
 }

@@ -31,6 +31,8 @@ RUN_AXE = "async (options) => (await axe.run(options)).violations"
 UNCOVER = """() => {
     const sheet = new CSSStyleSheet();
     sheet.replaceSync(".drawer, .selection { position: static !important; }");
+    sheet.insertRule("body { position: relative; }");
+    sheet.insertRule("@media (max-width: 62rem) { .navigation { position: absolute; } }");
     document.adoptedStyleSheets.push(sheet);
 }"""
 """Without it, bars cover parts of the page, and axe-core reports buttons half below them."""

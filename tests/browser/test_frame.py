@@ -1,6 +1,5 @@
 """Common parts of all pages in a browser: event stream, drawer, theme and shortcuts."""
 
-import re
 from contextlib import ExitStack
 
 import httpx
@@ -43,13 +42,15 @@ def test_the_theme_is_saved(lab: Homelab, page: Page) -> None:
     """It overrides the system's theme, and can be reset."""
     open_page(page, "/")
     light = page.evaluate(PAPER)
+    page.locator("#settings-menu summary").click()
     page.get_by_label("Theme").select_option("dark")
     dark = page.evaluate(PAPER)
     assert dark != light
     page.goto("/doctor")
     assert page.evaluate("document.documentElement.dataset.theme") == "dark"
     assert page.evaluate(PAPER) == dark
-    page.get_by_label("Theme").select_option("Auto theme")
+    page.locator("#settings-menu summary").click()
+    page.get_by_label("Theme").select_option("System")
     assert page.evaluate(PAPER) == light
 
 
@@ -58,8 +59,8 @@ def test_the_drawer_is_on_every_page(lab: Homelab, page: Page) -> None:
     lab.register(lab.machine())
     open_page(page, "/cluster")
     drawer = page.get_by_role("region", name="Activity of all hosts")
-    expect(drawer).to_contain_text("nuc1 registered")
     page.keyboard.press("a")
+    expect(drawer).to_contain_text("nuc1 registered")
     with never_loaded_again(page):
         lab.register(lab.machine(2))
         expect(drawer.get_by_role("listitem").first).to_contain_text("nuc2 registered")
@@ -78,5 +79,6 @@ def test_shortcuts_can_be_disabled(lab: Homelab, page: Page) -> None:
     open_page(page, "/doctor")
     page.keyboard.press("?")
     expect(page.get_by_role("dialog")).to_be_hidden()
-    page.get_by_role("button", name=re.compile("^Help")).click()
+    page.locator("#settings-menu summary").click()
+    page.get_by_role("button", name="Keyboard shortcuts").click()
     page.get_by_role("dialog").get_by_role("checkbox").uncheck()

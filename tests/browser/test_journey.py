@@ -224,7 +224,7 @@ def test_a_link_signs_in_once(lab: Homelab, visit: Visit, witness: Witness) -> N
     expect(page.locator("body.sign-in")).to_be_visible()
     page.goto(link)
     page.get_by_role("button", name="Sign in").click()
-    expect(page.get_by_role("heading", name="Hosts", exact=True)).to_be_visible()
+    page.locator("#settings-menu summary").click()
     page.get_by_role("button", name="Sign out").click()
     expect(page.locator("body.sign-in")).to_be_visible()
     page.goto(link)

@@ -11,7 +11,7 @@ from provd.domain.activity import Level
 from provd.domain.hosts import Mac, OperationId
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
 from provd.domain.text.secrets import Secret
-from provd.store import operations
+from provd.store import activity, operations
 from provd.store.host_changes import Change
 from provd.web.daemon_parts import Parts
 from provd.web.http import assets, auth
@@ -96,7 +96,7 @@ async def test_the_event_stream_continues_after_the_page(parts: Parts) -> None:
     await host_in(parts, State.READY)
     page = Page(await html(parts, "/"))
     [after] = page.all("data-after")
-    assert int(after) == max(int(number) for number in page.all("data-line") if number)
+    assert int(after) == parts.store.read(activity.bounds)[1] > 0
 
 
 # --- what a page must never do ---------------------------------------------------------------------

@@ -14,7 +14,7 @@ from provd.store import activity
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.web.http import assets, events
-from provd.web.rendering import DRAWER_LINES, NAVIGATION, environment
+from provd.web.rendering import DRAWER_LINES, MENU, NAVIGATION, environment
 from web import node
 from web.page_lab import EVIL, Page, get, host_in, html, note
 
@@ -66,6 +66,7 @@ async def test_every_page_has_the_frame(parts: Parts) -> None:
         ("/?show=failed", "/", "page"),
         ("/hosts/1", "/", "true"),
         ("/ops/1", "/", "true"),
+        ("/hosts/1/add", "/add", "true"),
         ("/cluster", "/cluster", "page"),
         ("/images", "/images", "page"),
         ("/doctor", "/doctor", "page"),
@@ -77,9 +78,9 @@ async def test_the_header_marks_the_current_section(
     """Also on pages below it."""
     await host_in(parts, State.INSTALLING)
     source = await html(parts, path)
-    nav = Page(source[source.index('<nav class="navigation"') : source.index("</nav>")] + "</nav>")
+    nav = Page("".join(re.findall(r"<nav.*?</nav>", source.partition("</header>")[0], re.DOTALL)))
     links = [attributes for tag, attributes in nav.elements if tag == "a"]
-    assert [link["href"] for link in links] == [href for href, _ in NAVIGATION]
+    assert [link["href"] for link in links] == [*(one.href for one in NAVIGATION), *MENU]
     assert [(link["href"], link["aria-current"]) for link in links if "aria-current" in link] == [
         (section, current)
     ]
@@ -117,19 +118,14 @@ async def test_the_server_renders_the_theme(
 
 
 async def test_the_drawer_shows_the_newest_activity(parts: Parts) -> None:
-    """On every page, escaped. The event stream continues after it."""
-    page = Page(await html(parts, "/doctor"))
-    assert page.by_id("newest")["data-line"] == ""
-    assert "Nothing yet." in page.text
-    host = await host_in(parts, State.INSTALLING)
-    await note(parts, EVIL, host, Level.WARNING)
-    newest = parts.store.read(activity.bounds)[1]
+    """Escaped. On every page, the event stream continues after it."""
+    await note(parts, EVIL, await host_in(parts, State.INSTALLING), Level.WARNING)
+    newest = str(parts.store.read(activity.bounds)[1])
+    lines = Page(await (await get(parts, "/api/activity", **{"X-Fragment": "part"})).get_data(as_text=True))
+    assert (lines.all("data-line")[0], lines.all("data-level")[0]) == (newest, "warning")
+    assert " ".join(EVIL.split()) in lines.text
     for path in PATHS:
-        page = Page(await (await get(parts, path)).get_data(as_text=True))
-        assert page.by_id("newest")["data-line"] == str(newest) == page.all("data-after")[0]
-        assert page.by_id("newest")["data-level"] == "warning"
-        assert "evil" not in [tag for tag, _ in page.elements]
-        assert " ".join(EVIL.split()) in page.text
+        assert Page(await (await get(parts, path)).get_data(as_text=True)).all("data-after")[0] == newest
 
 
 async def test_the_drawer_is_closed_by_default(parts: Parts) -> None:
