@@ -141,8 +141,8 @@ def _not_booted(evidence: Evidence) -> Iterator[LikelyCause]:
         )
     elif evidence.hears_dhcp:
         yield LikelyCause(
-            "The machine may boot from another network card. If it is listed under “Discovered machines”, "
-            "register the host with that MAC address."
+            "The machine may boot from another network card. If it is listed under “Discovered machines” "
+            "on the page Add a machine, register the host with that MAC address."
         )
 
 

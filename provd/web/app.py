@@ -40,7 +40,7 @@ from provd.web.http import assets, compression, errors, idempotency, request_sec
 from provd.web.http import events as event_stream
 from provd.web.http.endpoints import Header, Media, endpoint
 from provd.web.json_views import activity_view
-from provd.web.machines import boot, boot_files
+from provd.web.machines import add_page, boot, boot_files
 from provd.web.operations import api as operations_api
 from provd.web.operations import leftovers, operation, selftests, system_disks, wipe
 from provd.web.recovery import page as recovery_page
@@ -125,6 +125,7 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(accounts.blueprint(parts.fleet))
     app.register_blueprint(backup.blueprint(parts.store))
     app.register_blueprint(cluster.blueprint(parts, pages))
+    app.register_blueprint(add_page.blueprint(parts, pages))
     app.register_blueprint(first_steps.blueprint(parts))
     app.register_blueprint(connection.blueprint(parts))
     app.register_blueprint(inspection.blueprint(parts, pages))

@@ -24,8 +24,13 @@ def connect_cluster(page: Page, address: str, password: str, code: str, look: Ca
         dialog.get_by_label("Second factor").fill(code)
         expect(dialog.get_by_label("Password of root@pam")).to_have_value(password)
         dialog.get_by_role("button", name="Connect").click()
-    expect(page.locator("#step-cluster[data-done]")).to_be_visible()
     return fingerprint
+
+
+def open_guide(page: Page) -> None:
+    page.locator("#navigation").get_by_role("link", name="Add a machine").click()
+    page.wait_for_url("**/add")
+    expect(page.get_by_role("heading", name="Get started")).to_be_visible()
 
 
 def walk(
@@ -42,9 +47,8 @@ def walk(
     `page` shows the first page. `boot_new_pc` starts the machine from the network, and is called twice: for
     its discovery, and for its inspection. `look` is called with a name for each picture on the way.
     """
+    open_guide(page)
     guide = page.locator("#first-steps")
-    expect(guide).to_be_visible()
-    page.wait_for_load_state()
     look("first-steps")
     if page.locator("#first-network-form").count():
         guide.get_by_role("button", name="Confirm").click()
@@ -53,11 +57,13 @@ def walk(
     page.wait_for_load_state()
     look("members")
 
+    open_guide(page)
+    expect(page.locator("#step-cluster[data-done]")).to_be_visible()
     guide.get_by_label("Root password of new hosts").fill(ROOT_PASSWORD)
     guide.get_by_label("Repeat it").fill(ROOT_PASSWORD)
     guide.get_by_role("button", name="Save").click()
     guide.get_by_role("button", name="Download").click()
-    expect(page.locator("#step-image[data-done]")).to_be_visible()
+    expect(guide).to_be_hidden()
 
     boot_new_pc()
     add = page.get_by_role("button", name="Add to cluster")

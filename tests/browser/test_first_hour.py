@@ -59,7 +59,7 @@ def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, scr
         assert world.member_states() == {"pve1": True, "pve2": True}
         assert (machine.wipes("nvme0n1"), machine.wipes("nvme1n1")) == (0, 1)
 
-        open_page(page, "/")
+        open_page(page, "/add")
         expect(page.locator("#first-steps")).to_be_hidden()
         open_page(page, "/cluster")
         page.get_by_role("button", name="Disconnect…").click()
@@ -76,7 +76,7 @@ def test_somebody_who_only_wants_updates_skips_network_boot(tmp_path, visit, scr
         shutil.rmtree(lab.world.database.parent / "images")
         lab.start()
         page = visit(lab, motion="reduce")
-        open_page(page, "/")
+        open_page(page, "/add")
         guide = page.locator("#first-steps")
         guide.get_by_role("button", name="Skip network boot").click()
         expect(guide.get_by_role("listitem")).to_have_count(1)
@@ -90,10 +90,10 @@ def test_somebody_who_only_wants_updates_skips_network_boot(tmp_path, visit, scr
         page.get_by_label("Password of root@pam").fill(lab.world.password)
         page.get_by_role("dialog").get_by_role("button", name="Connect").click()
         expect(page.locator("#hosts [data-word='ready']").first).to_be_visible()
-        expect(guide).to_be_hidden()
-        expect(page.locator("#readiness")).to_be_hidden()
 
-        open_page(page, "/")
+        open_page(page, "/add")
+        expect(guide).to_be_hidden()
+        expect(page.locator("#blockers")).to_be_hidden()
         page.get_by_role("button", name="Set it up").click()
         expect(page.locator("#step-cluster[data-done]")).to_be_visible()
         guide.get_by_role("button", name="Close the guide").click()

@@ -76,12 +76,14 @@ def test_events_do_not_disturb_the_user(lab: Homelab, page: Page) -> None:
         assert page.evaluate("getSelection().toString()") == lab.call("GET", "/api/hosts/1")["mac"]
         expect(page.get_by_role("checkbox", name="Select nuc2")).to_be_checked()
         shows(page, "nuc1", "nuc2", "nuc3")  # in their places, although nuc3 would come first now
+    open_page(page, "/add")
+    with never_loaded_again(page):
         page.get_by_role("button", name="Register a host").click()
         dialog = page.get_by_role("dialog")
         dialog.get_by_label("MAC address").fill("02:00:00")
         dialog.get_by_text("Static address").click()
-        lab.register(lab.machine(4))
-        expect(tile(page, {"id": 4})).to_be_attached()
+        lab.boot(STRANGER)
+        expect(page.locator("#sightings")).to_contain_text(STRANGER)
         expect(dialog.get_by_label("MAC address")).to_have_value("02:00:00")
         expect(dialog.get_by_label("Gateway")).to_be_visible()
 
@@ -117,27 +119,29 @@ def test_rebuilds_several_hosts(lab: Homelab, page: Page) -> None:
 
 def test_a_discovered_machine_is_ignored_or_registered(lab: Homelab, page: Page) -> None:
     """It appears on the open page. Ignoring can be undone. The form has its MAC."""
-    open_page(page, "/")
+    open_page(page, "/add")
     with never_loaded_again(page):
         lab.boot(STRANGER)
         section = page.get_by_role("region", name="Discovered machines")
         expect(section).to_contain_text(STRANGER)
         section.get_by_role("button", name="Ignore").click()
         expect(section.get_by_text("1 ignored")).to_be_visible()
-        expect(section.locator("summary")).to_be_focused()
+        expect(section.get_by_text("1 ignored")).to_be_focused()
         section.get_by_text("1 ignored").click()
         section.get_by_role("button", name="Show again").click()
         section.get_by_role("button", name="Register…").click()
         dialog = page.get_by_role("dialog")
         expect(dialog.get_by_label("MAC address")).to_have_value(STRANGER)
         dialog.get_by_role("button", name="Register").click()
-        expect(tile(page, {"id": 1})).to_contain_text(STRANGER)
         expect(section).to_be_hidden()
+    page.get_by_role("link", name="Open its page").click()
+    page.wait_for_url("**/hosts/1")
+    expect(page.get_by_role("main")).to_contain_text(STRANGER)
 
 
 def test_the_introduction(lab: Homelab, page: Page) -> None:
     """The readiness checks update automatically. It disappears with the first host."""
-    open_page(page, "/")
+    open_page(page, "/add")
     expect(check(page, "Machines")).to_have_attribute("data-result", "warning")
     with never_loaded_again(page):
         lab.boot(STRANGER)

@@ -16,7 +16,7 @@ from provd.domain.lifecycle import REBUILD_STATES, State
 
 
 def register(page: Page, machine: Machine) -> None:
-    """With the form on the hosts page."""
+    """With the form on the page Add a machine."""
     page.get_by_role("button", name="Register a host").click()
     dialog = page.get_by_role("dialog")
     dialog.get_by_label("MAC address").fill(machine.mac)
@@ -45,8 +45,9 @@ def rebuild(page: Page, hostname: str) -> Json:
 def test_a_machine_becomes_a_member(lab: Homelab, page: Page, visit: Visit) -> None:
     """Registered and rebuilt by hand. Three open pages show every state without a reload."""
     machine = lab.machine()
-    open_page(page, "/")
+    open_page(page, "/add")
     register(page, machine)
+    open_page(page, "/")
     host = {"id": 1}
     expect(word(tile(page, host), "registered")).to_be_visible()
 

@@ -50,7 +50,7 @@ def test_the_sheet_comes_first_and_the_password_follows_the_fingerprint(
         assert lab.until_over({"id": 1})["outcome"] == "done"
 
         onto = lab.do(lab.world.install_by_hand, lab.machine(4), "pve4")
-        open_page(page, "/")
+        open_page(page, "/add")
         open_page(page, page.get_by_role("link", name="Add a node from a USB stick").get_attribute("href"))
         page.get_by_label("Address of the installed system").fill(onto["address"])
         page.keyboard.press("Enter")

@@ -54,8 +54,8 @@ def browse(leader: int, link: str, others: Neighbours) -> tuple[str, str]:
             expect(page.locator("#live")).to_have_text("live")
             page.get_by_role("link", name="Manual").click()
             expect(page.get_by_role("img", name="The dashboard")).not_to_have_js_property("naturalWidth", 0)
-            page.get_by_role("link", name="Hosts", exact=True).first.click()
-            expect(page.get_by_role("heading", name="Get started")).to_be_visible()
+            page.get_by_role("link", name="Overview", exact=True).first.click()
+            expect(page.locator("#navigation [aria-current=page]")).to_be_visible()
             expect(page.locator("#live")).to_have_text("live")
             return walk(page, address=CLUSTER_IP, password=CLUSTER_PASSWORD, boot_new_pc=others.boot_new_pc)
         finally:

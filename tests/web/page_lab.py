@@ -200,6 +200,7 @@ async def every_page(parts: Parts) -> dict[str, str]:
     missing = await get(parts, "/hosts/999")
     return {
         "hosts": await html(parts, "/"),
+        "add": await html(parts, "/add"),
         "host": await html(parts, "/hosts/2"),
         "operation": await html(parts, "/ops/1"),
         "missing": await missing.get_data(as_text=True),

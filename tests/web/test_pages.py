@@ -122,7 +122,7 @@ async def test_all_text_is_escaped(parts: Parts) -> None:
     await parts.fleet.change(poison)
     parts.server_types.problem = EVIL
     assert "evil" in [tag for tag, _ in Page(EVIL.partition("</script>")[0] + "</evil>").elements]
-    for path in ("/", "/?show=" + "%22%3E%3Cevil%3E", "/hosts/1", "/hosts/2", "/ops/1", "/ops/2"):
+    for path in ("/", "/add", "/?show=%22%3E%3Cevil%3E", "/hosts/1", "/hosts/2", "/ops/1", "/ops/2"):
         page = Page(await html(parts, path))
         assert "evil" not in [tag for tag, _ in page.elements]
         assert not page.all("onclick")

@@ -157,6 +157,11 @@ def postponed_checks(parts: Parts) -> Sequence[str]:
     """The checks of the readiness that only repeat a step which the operator has put off."""
     if parts.store.read_cached(guide.chosen) is Guide.OPEN:
         return ()
+    return guided_checks(parts)
+
+
+def guided_checks(parts: Parts) -> Sequence[str]:
+    """The checks of the readiness that only repeat an open step."""
     return _repeating(first_steps_view(parts))
 
 
@@ -182,7 +187,7 @@ def _is_in_use(db: Db) -> bool:
 
 
 def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
-    """For `hosts/overview/first-steps.html`. `creates`: the reader wants a new cluster."""
+    """For `add/add.html`. `creates`: the reader wants a new cluster."""
     view, access = first_steps_view(parts), parts.cluster_access
     steps = _shown(view["steps"], view["guide"], complete=view["complete"])
     waiting = [one["step"] for one in _waiting(parts, steps, view["guide"], creates=creates)]

@@ -49,7 +49,7 @@ async def test_registering_a_discovered_machine_shows_its_serial_number(parts: P
         await heard.write()
         [seen] = parts.store.read(hosts.sightings)
         assert seen.label == label
-    assert 'data-label="G6TN 001"' in await html(parts, "/")
+    assert 'data-label="G6TN 001"' in await html(parts, "/add")
 
 
 async def test_each_change_has_one_activity_row(parts: Parts) -> None:

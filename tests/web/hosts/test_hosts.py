@@ -12,11 +12,9 @@ from werkzeug.datastructures import MultiDict
 from provd.cluster.changes import ClusterAdmin
 from provd.domain.activity import Level
 from provd.domain.cluster.cluster import Cluster
-from provd.domain.hosts import Mac
 from provd.domain.lifecycle import Fact, State
 from provd.domain.machines.identity import HostIdentity, Identity, parse_label
 from provd.domain.text.secrets import Secret
-from provd.operations.registration import HostDefinition
 from provd.store import hosts
 from provd.store.database import Db
 from provd.store.machines import identities
@@ -27,7 +25,7 @@ from provd.web.hosts import all_hosts as hosts_page
 from provd.web.hosts.all_hosts import SORTS, Choice, natural
 from provd.web.hosts.host import note_of, notes_of
 from provd.web.json_views import View
-from web.page_lab import EVIL, Page, get, host_in, html, note, register, sighted
+from web.page_lab import EVIL, Page, get, host_in, html, note, register
 
 
 def a_host(number: int, name: str, kind: str, state: str, attention: str | None = None) -> View:
@@ -237,32 +235,11 @@ async def test_an_introduction_without_hosts(parts: Parts) -> None:
     """The guide asks for the members of the configured cluster, until there is a host."""
     page = Page(await html(parts, "/"))
     assert "hidden" in page.by_id("hosts-section")
-    assert page.by_id("step-cluster")["aria-current"] == "step"
+    assert Page(await html(parts, "/add")).by_id("step-cluster")["aria-current"] == "step"
     await register(parts, "pve1")
     page = Page(await html(parts, "/"))
-    assert "first-steps" not in page.all("id")
+    assert "first-steps" not in Page(await html(parts, "/add")).all("id")
     assert "hidden" not in page.by_id("hosts-section")
-
-
-async def test_discovered_machines(parts: Parts) -> None:
-    """With manufacturer and firmware. Ignored ones have their own section."""
-    assert "hidden" in Page(await html(parts, "/")).by_id("sightings-section")
-    mac = Mac.parse("bc:24:11:00:00:01")
-    await sighted(parts, mac, "192.0.2.7", "asked who boots it", "UEFI x64")
-    source = await html(parts, "/")
-    assert "hidden" not in Page(source).by_id("sightings-section")
-    for words in ("Proxmox Server Solutions GmbH", "UEFI x64", "asked who boots it", str(mac)):
-        assert words in Page(source).text
-    client = create_app(parts).test_client()
-    path = f"/api/sightings/{mac}/ignore"
-    assert (await client.post(path, json={})).status_code == 204
-    assert "hidden" not in Page(await html(parts, "/")).by_id("ignored-section")
-    assert (await client.delete(path)).status_code == 204
-    assert "hidden" in Page(await html(parts, "/")).by_id("ignored-section")
-    await parts.host_registry.register(
-        HostDefinition(mac=mac, server_type="compute", hostname="pve1"), "a test"
-    )
-    assert "hidden" in Page(await html(parts, "/")).by_id("sightings-section")
 
 
 async def test_the_tile_of_a_host(parts: Parts) -> None:

@@ -38,7 +38,7 @@ async def test_what_is_put_off_is_no_problem_but_provd_is_not_ready(tmp_path, gu
         assert await problems(parts) == before - BOOT_CHECKS
         assert not (await (await get(parts, "/api/readiness")).json)["ready"]
         assert (await (await get(parts, "/api/first-steps")).json)["postponed"]
-        page = Page(await html(parts, "/"))
+        page = Page(await html(parts, "/add"))
         assert "postponed" in page.all("id")
         assert ("first-steps" in page.all("id")) is (step is not None)
 
@@ -50,14 +50,14 @@ async def test_closing_the_guide_hides_no_other_problem(parts):
     parts.fleet.failed_tasks["a task"] = (now(), "it broke")
     await choose(parts, "closed")
     assert "Background tasks" in await problems(parts)
-    assert "it broke" in Page(await html(parts, "/")).text
+    assert "it broke" in Page(await html(parts, "/add")).text
 
 
 async def test_another_problem_does_not_bring_back_what_is_put_off(tmp_path):
     async with new_installation(tmp_path) as parts:
         parts.fleet.failed_tasks["a task"] = (now(), "it broke")
         await choose(parts, "closed")
-        text = Page(await html(parts, "/")).text
+        text = Page(await html(parts, "/add")).text
         assert ("it broke" in text, "Root password" in text) == (True, False)
 
 
