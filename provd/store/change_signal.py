@@ -17,6 +17,8 @@ class ChangeSignal:
     def __init__(self, *others: "ChangeSignal") -> None:
         """Also notifies when one of `others` does."""
         self._changed = trio.Event()
+        self.count = 0
+        """How often it has notified."""
         self._followers: list[ChangeSignal] = []
         for other in others:
             other._followers.append(self)
@@ -25,6 +27,7 @@ class ChangeSignal:
         return self._changed
 
     def notify(self) -> None:
+        self.count += 1
         self._changed.set()
         self._changed = trio.Event()
         for follower in self._followers:

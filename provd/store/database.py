@@ -24,6 +24,7 @@ from attrs import define, field
 
 from provd.domain.errors import StoreDamaged, StoreError, StoreUnavailable
 from provd.store.backup import back_up
+from provd.store.change_signal import ChangeSignal
 
 T = TypeVar("T")
 P = ParamSpec("P")
@@ -84,6 +85,8 @@ class Store:
         self._thread = trio.CapacityLimiter(1)
         self.trouble = ""
         """Why the last write failed; empty if it succeeded."""
+        self.written = ChangeSignal()
+        """Notifies after each transaction, also after one that has failed."""
         self._waiting: list[Write] = []
         self._committing = False
         self._cached: dict[Hashable, Any] = {}
@@ -175,6 +178,7 @@ class Store:
             await trio.to_thread.run_sync(self._commit, writes, limiter=self._thread)
             for write in writes:
                 trio.lowlevel.reschedule(write.caller, write.result)
+            self.written.notify()
         self._committing = False
 
     def _commit(self, writes: Sequence[Write]) -> None:

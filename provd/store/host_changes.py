@@ -93,6 +93,8 @@ class Fleet:
     def __init__(self, store: Store, change_signal: ChangeSignal) -> None:
         self.store = store
         self.change_signal = change_signal
+        self.page_signal = ChangeSignal(change_signal, store.written)
+        """Lets open pages refresh. Notify it after a change that is only in memory."""
         self.duties = Roster(store)
         self.authority = Authority()
         """The recovery puts its own here, before anything is served."""

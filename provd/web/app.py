@@ -111,7 +111,7 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(boot_trail.blueprint(parts.fleet, parts.trail, parts.boot.recorder))
     app.register_blueprint(power.blueprint(parts.power))
     app.register_blueprint(boot_once.blueprint(parts.tool_starter))
-    pages = Pages(parts.server_types, parts.store, lambda: navigation.counts(parts))
+    pages = Pages(parts.server_types, parts.store, lambda: navigation.counts(parts), parts.fleet.page_signal)
     app.register_blueprint(images.blueprint(parts.image_jobs, pages))
     app.register_blueprint(
         image_downloads.blueprint(parts.config, parts.image_jobs, parts.cluster_connection.survey)
@@ -159,10 +159,18 @@ def create_app(parts: Parts) -> QuartTrio:
             return errors.refusal(HTTPStatus.NOT_FOUND, error.description or "")
         return await pages.missing(NotFound(f"there is no page {request.path}"))
 
+    @app.after_request
+    async def tell_pages(response: Response) -> Response:
+        """Some requests change only what is in memory, like a check of the doctor or a login request."""
+        is_read = request.method in ("GET", "HEAD", "OPTIONS") or "dry_run" in request.args
+        if not is_read and response.status_code < HTTPStatus.BAD_REQUEST:
+            parts.fleet.page_signal.notify()
+        return response
+
     feed = event_stream.Feed(
         frames_after=lambda last: parts.store.read_cached(frames_after, last),
         bounds=lambda: parts.store.read(activity.bounds),
-        change_signal=parts.change_signal,
+        change_signal=parts.fleet.page_signal,
         downloads=event_stream.Downloads(
             current=lambda: [boot_trail.progress_view(one) for one in parts.downloads.current()],
             change_signal=parts.downloads.change_signal,
@@ -175,6 +183,7 @@ def create_app(parts: Parts) -> QuartTrio:
         *,
         last_id: Annotated[str | None, Header("Last-Event-ID"), "The last id that the client has."] = None,
         after: Annotated[str | None, "The same, for clients that cannot send the header."] = None,
+        changes: Annotated[bool, "Also send `changed` whenever anything may have changed."] = False,
     ) -> Annotated[Response, Media("text/event-stream")]:
         """Stream events.
 
@@ -182,7 +191,7 @@ def create_app(parts: Parts) -> QuartTrio:
         silence. After `reset`, events are missing: load everything again.
         """
         known = event_stream.parse_event_id(last_id or after)
-        return event_stream.event_response(feed, known, still_valid=g.still_valid)
+        return event_stream.event_response(feed, known, still_valid=g.still_valid, changes=changes)
 
     @app.get("/metrics")
     @endpoint

@@ -1,7 +1,7 @@
 """Renders pages from strict templates that escape every value.
 
 A page shows the same data as the API (`json_views.py`) and changes nothing: every button uses the REST API.
-While a page is open, `static/events/refresh.js` requests it again after each event. Such a request has the
+While a page is open, `static/events/refresh.js` requests it again after each change. Such a request has the
 header `X-Fragment` and gets only the page's content, which the browser merges into the open page.
 """
 
@@ -12,7 +12,7 @@ from hashlib import blake2b
 from typing import cast
 from urllib.parse import urlsplit
 
-from attrs import frozen
+from attrs import field, frozen
 from jinja2 import Environment, PackageLoader, StrictUndefined
 from quart import Response, g, request
 
@@ -24,6 +24,7 @@ from provd.domain.operations import kind_words
 from provd.domain.text.labels import check_words, state_words
 from provd.domain.text.wording import capitalized, counted, size
 from provd.store import activity
+from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
 from provd.web.http import assets
 from provd.web.json_views import NodeHealthView, View, rfc3339
@@ -75,10 +76,11 @@ class Pages:
     store: Store
     counts: Callable[[], Mapping[str, int]] = dict
     """The numbers in the navigation."""
+    changes: ChangeSignal = field(factory=ChangeSignal)
 
     def open(self, template: str) -> "Page":
         """Call this before reading the data of the page. Later changes then arrive as events."""
-        return Page(self, template, self.store.read(activity.bounds)[1])
+        return Page(self, template, self.store.read(activity.bounds)[1], self.changes.count)
 
     async def missing(self, error: NotFound) -> Response:
         """The error handler for pages: a 404 page."""
@@ -94,6 +96,8 @@ class Page:
     template: str
     after: int
     """The newest activity row on the page, after which its event stream starts."""
+    revision: int
+    """If the event stream reports another one, the page refreshes."""
 
     def draw(self, **context: object) -> Response:
         return respond(self.render(**context))
@@ -115,6 +119,7 @@ class Page:
                 # Without a time, the browser adds the durations, so that unchanged pages are identical.
                 now="" if content_only else rfc3339(now()),
                 after=self.after,
+                revision=self.revision,
                 drawer_lines=DRAWER_LINES,
                 assets=assets.version(),
                 theme=chosen_theme(),

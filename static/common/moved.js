@@ -3,6 +3,7 @@
 // Each has the old page, its anchors, and the new page.
 const MOVED = [
   ["/", /^#(sightings|seen-|ignored|readiness|first-|step-|inspected-|postponed|register-|join-link)/, "/add"],
+  ["/cluster", /^#(updates|schedule|packages-)/, "/updates"],
 ];
 
 function forward() {

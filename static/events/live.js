@@ -6,6 +6,7 @@ import { Hub } from "./stream.js";
 
 const followers = [];
 let last = Number(document.body.dataset.after);
+let known = Number(document.body.dataset.revision);
 let lost = false;
 
 // Calls `onActivity` with each event, `onReturn` after a lost connection is back, and `onProgress` with each
@@ -30,6 +31,10 @@ const HANDLERS = {
     if (id <= last) return;
     last = id;
     each(({ onActivity }) => onActivity(activity));
+  },
+  changed({ revision }) {
+    if (revision !== known) document.dispatchEvent(new Event("changed"));
+    known = revision;
   },
   begin: () => each(({ onProgress }) => onProgress(null)),
   progress: ({ download }) => each(({ onProgress }) => onProgress(download)),

@@ -1,9 +1,9 @@
-// Keeps the page up to date. When something happens that the page is about, it requests its own content from
-// provd and merges it into what it shows: focus, selection, scroll positions and open dialogs stay.
+// Keeps the page up to date. Whenever anything changes in provd, the page requests its own content and merges it
+// into what it shows: focus, selection, scroll positions and open dialogs stay. No page selects events, because
+// such a list falls behind. An unchanged page gets status 304.
 //
-// <main> says what the page is about:
-//   data-host, data-operation   events of this one only
-//   data-events                 events whose names begin with one of these words
+// On <main>:
+//   data-host                   the page ends when this host is removed
 //   data-every                  seconds after which it is requested in any case
 // In the content:
 //   data-keep                   belongs to the scripts and is never changed here
@@ -13,6 +13,9 @@ import { tick } from "../common/clock.js";
 import { coalesced } from "../common/coalesced.js";
 import { follow } from "./live.js";
 import { Idiomorph } from "../vendor/idiomorph.js";
+
+// Seconds. Results also become old while nothing happens.
+const EVERY = 60;
 
 const main = document.getElementById("main");
 let etag = "";
@@ -61,14 +64,17 @@ function removeBlanks(element) {
   for (const node of [...element.childNodes]) if (node instanceof Text && !node.data.trim()) node.remove();
 }
 
+const isRemoved = () => "removed" in main.dataset;
+
 async function load() {
+  if (isRemoved()) return;
   const { pathname, search } = location;
   const headers = { "X-Fragment": "main", "If-None-Match": etag };
   const response = await fetch(pathname + search, { cache: "no-store", redirect: "manual", headers }).catch(() => null);
   const html = await response?.text().catch(() => undefined);
   if (html === undefined || response.status >= 500) throw new Problem(0, "provd does not answer.");
   // Unchanged, signed out or removed.
-  if (!response.ok) return;
+  if (!response.ok || isRemoved()) return;
   const page = new DOMParser().parseFromString(html, "text/html");
   if (pathname + search !== location.pathname + location.search) return;
   etag = response.headers.get("ETag");
@@ -88,14 +94,7 @@ export const refresh = coalesced(() => load().finally(waitForNext));
 
 function waitForNext() {
   clearTimeout(timer);
-  if (main.dataset.every) timer = setTimeout(() => document.hidden || refresh(), 1000 * main.dataset.every);
-}
-
-function concerns({ event, host_id: host, operation_id: operation }) {
-  const { dataset } = main;
-  return (!dataset.host || Number(dataset.host) === host)
-    && (!dataset.operation || Number(dataset.operation) === operation)
-    && (!dataset.events || dataset.events.split(" ").some((name) => event.startsWith(name)));
+  timer = setTimeout(() => document.hidden || refresh(), 1000 * (main.dataset.every || EVERY));
 }
 
 // What the page showed last stays readable.
@@ -105,10 +104,10 @@ function showRemoved() {
   main.dataset.removed = "";
 }
 
-follow((activity) => {
-  if (!concerns(activity)) return;
-  if (main.dataset.host && activity.event === "host.removed") showRemoved();
+follow(({ event, host_id: host }) => {
+  if (event === "host.removed" && Number(main.dataset.host) === host) showRemoved();
   else refresh();
 }, refresh);
+document.addEventListener("changed", refresh);
 document.addEventListener("visibilitychange", () => document.hidden || refresh());
 waitForNext();

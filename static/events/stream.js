@@ -5,6 +5,7 @@
 //   unsubscribe
 // and receives
 //   activity {id, activity}
+//   changed {revision}        anything may have changed, unless the page has this revision
 //   begin                     forget all downloads; the running ones follow
 //   progress {download}
 //   state {state, contact}    "opening", "live", "lost" or "out" (signed out), and the time of the last contact
@@ -26,6 +27,7 @@ export class Hub {
   #floor = 0;
   #newest = 0;
   #downloads = new Map();
+  #changed = null;
   #source = null;
   #state = "closed";
   #contact = 0;
@@ -57,6 +59,7 @@ export class Hub {
     }
     port.postMessage({ type: "begin" });
     for (const download of this.#downloads.values()) port.postMessage({ type: "progress", download });
+    if (this.#changed) port.postMessage(this.#changed);
     port.postMessage(this.#stateMessage());
   }
 
@@ -93,12 +96,13 @@ export class Hub {
   #open() {
     clearTimeout(this.#retryTimer);
     this.#source?.close();
-    const source = new EventSource(`/events?after=${this.#newest}`);
+    const source = new EventSource(`/events?after=${this.#newest}&changes=true`);
     this.#source = source;
     this.#startSilenceTimer();
     source.addEventListener("open", () => this.#onOpen());
     source.addEventListener("activity", (event) => this.#onActivity(Number(event.lastEventId), JSON.parse(event.data)));
     source.addEventListener("progress", (event) => this.#onProgress(JSON.parse(event.data)));
+    source.addEventListener("changed", (event) => this.#onChanged(JSON.parse(event.data)));
     source.addEventListener("beat", () => this.#onContact());
     source.addEventListener("reset", (event) => this.#onReset(Number(event.lastEventId)));
     source.addEventListener("error", () => this.#onError(source));
@@ -109,6 +113,7 @@ export class Hub {
     clearTimeout(this.#silenceTimer);
     this.#source?.close();
     this.#source = null;
+    this.#changed = null;
     this.#state = "closed";
     this.#wait = FIRST_WAIT;
     this.#downloads.clear();
@@ -141,6 +146,12 @@ export class Hub {
     this.#kept.push({ id, activity });
     if (this.#kept.length > KEPT) this.#floor = this.#kept.shift().id;
     for (const port of this.#ports.keys()) this.#sendActivity(port, id, activity);
+  }
+
+  #onChanged({ revision }) {
+    this.#onContact();
+    this.#changed = { type: "changed", revision };
+    this.#sendAll(this.#changed);
   }
 
   #onProgress(download) {

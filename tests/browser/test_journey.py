@@ -208,9 +208,11 @@ def test_a_link_in_a_mail_opens_its_page(lab: Homelab, page: Page) -> None:
 def test_a_login_request_is_decided_once(lab: Homelab, page: Page, witness: Witness) -> None:
     """The page says why another decision fails."""
     witness.announce("status of 404")
-    lab.call("POST", "/api/logins", {"name": "anna@laptop"}, expect=201)
     open_page(page, "/access")
+    lab.call("POST", "/api/logins", {"name": "anna@laptop"}, expect=201)
     code = page.locator(".login strong").inner_text()
+    # The page has not heard of the first decision yet.
+    page.route("**/access", lambda route: route.abort("aborted"))
     lab.call("DELETE", f"/api/logins/{code}", expect=204)
     page.get_by_role("button", name="Allow").click()
     expect(page.locator("#told")).not_to_be_empty()

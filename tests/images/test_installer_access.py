@@ -231,6 +231,8 @@ def test_a_changed_file_has_a_new_etag(house: World) -> None:
 class NoStore:
     """A database that must not be queried."""
 
+    written = ChangeSignal()
+
     def read(self, query: object) -> object:
         raise AssertionError("a guess reached the database")
 

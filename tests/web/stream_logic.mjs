@@ -16,7 +16,7 @@ class EventSource extends EventTarget {
 
   constructor(url) {
     super();
-    this.after = Number(/^\/events\?after=(\d+)$/.exec(url)[1]);
+    this.after = Number(/^\/events\?after=(\d+)&changes=true$/.exec(url)[1]);
     this.readyState = EventSource.CONNECTING;
     sources.push(this);
   }
@@ -114,6 +114,15 @@ class Page {
 const range = (from, to) => Array.from({ length: to - from + 1 }, (_, at) => from + at);
 
 const TESTS = {
+  "a page that comes later learns of the last change"() {
+    const hub = world();
+    const first = new Page(hub, 0);
+    now().open();
+    for (const revision of [1, 2]) now().tell("changed", { revision });
+    const revisions = ({ told }) => told.flatMap(({ revision }) => revision ?? []);
+    assert.deepEqual([first, new Page(hub, 0)].map(revisions), [[1, 2], [2]]);
+  },
+
   async "one connection for all pages, and each gets what is newer than it"() {
     const hub = world();
     const first = new Page(hub, 10);

@@ -213,6 +213,7 @@ class ClusterMonitor:
             if self._access.exists and self._access.created is None and not self.can_check:
                 checks.append(await self._check_fingerprint())
             self.last = ClusterSnapshot(at=at, survey=survey, failure=failure, checks=checks, settled=settled)
+            self._fleet.page_signal.notify()
             return self.last
 
     async def _check_fingerprint(self) -> Check:

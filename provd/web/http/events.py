@@ -4,7 +4,7 @@ The activity table is the buffer: an event has the id of its row, and a client r
 17", so slow clients need no queue. This module gets functions for the queries and the JSON.
 
 The stream also reports the progress of downloads. These frames have no id and are not repeated; new clients
-get the current progress.
+get the current progress. Many changes write no activity row, so pages also ask for `changed` frames.
 """
 
 import json
@@ -124,7 +124,10 @@ class EventStream(ResponseBody):
         *,
         heartbeat_seconds: float = HEARTBEAT_SECONDS,
         still_valid: Callable[[], bool] = lambda: True,
+        changes: bool = False,
     ) -> None:
+        self._changes = changes
+        self._sent_revision: int | None = None
         self._feed = feed
         self._heartbeat_seconds = heartbeat_seconds
         self._still_valid = still_valid
@@ -164,16 +167,26 @@ class EventStream(ResponseBody):
                 raise StopAsyncIteration
             if (frames := self._feed.frames_after(self._last)) is not None:
                 self._last = frames.last_id
-                return frames.data
+                return frames.data + self._changed()
             may_send_progress = trio.current_time() >= self._next_progress_at
             if may_send_progress and (progress := self._changed_progress()):
                 self._next_progress_at = trio.current_time() + PROGRESS_SECONDS
                 return progress
+            if frame := self._changed():
+                return frame
             if trio.current_time() >= beat_at:
                 return BEAT
             # Downloads change more often than their progress is sent.
             with trio.move_on_at(beat_at if may_send_progress else min(beat_at, self._next_progress_at)):
                 await (changed if may_send_progress else new_events).wait()
+
+    def _changed(self) -> bytes:
+        """One frame for all changes since the last call. The first call always has one."""
+        revision = self._feed.change_signal.count
+        if not self._changes or revision == self._sent_revision:
+            return b""
+        self._sent_revision = revision
+        return _frame("changed", {"revision": revision})
 
     def _changed_progress(self) -> bytes:
         """A frame for each download that has changed since the last call."""
@@ -190,7 +203,7 @@ class EventStream(ResponseBody):
 
 
 def event_response(
-    feed: Feed, last_id: int | None, *, still_valid: Callable[[], bool] = lambda: True
+    feed: Feed, last_id: int | None, *, still_valid: Callable[[], bool] = lambda: True, changes: bool = False
 ) -> Response:
     """The response to `GET /events`, or a 503 if there are too many clients.
 
@@ -202,7 +215,8 @@ def event_response(
         full.headers["Retry-After"] = "30"
         return full
     # For HEAD requests, Quart calls the handler for GET, which would never end.
-    body = EventStream(feed, last_id, still_valid=still_valid) if request.method == "GET" else b""
+    is_get = request.method == "GET"
+    body = EventStream(feed, last_id, still_valid=still_valid, changes=changes) if is_get else b""
     response = Response(body, content_type="text/event-stream; charset=utf-8")
     response.headers["Cache-Control"] = "no-store"
     response.headers["X-Accel-Buffering"] = "no"  # otherwise nginx buffers the events

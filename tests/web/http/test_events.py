@@ -65,6 +65,17 @@ def ids(chunk: bytes) -> list[int]:
     return [int(line[4:]) for line in chunk.decode().splitlines() if line.startswith("id: ")]
 
 
+async def test_a_client_can_ask_for_changes_without_activity() -> None:
+    """It gets the revision at once, and then one frame for any number of changes."""
+    history = History()
+    async with history.stream(changes=True) as events:
+        await anext(events)
+        assert await anext(events) == b'event: changed\ndata: {"revision":0}\n\n'
+        history.add(0)
+        history.add(0)
+        assert await anext(events) == b'event: changed\ndata: {"revision":2}\n\n'
+
+
 async def test_a_new_client_gets_new_events_only() -> None:
     """After the reconnection time."""
     history = History(newest=5)

@@ -5,8 +5,8 @@ import pytest
 from provd.config.provisioning import load_config
 from provd.doctor.doctor import Report
 from provd.domain.checks import blocked, ok, unknown
-from provd.domain.cluster.servers import Role
 from provd.domain.hosts import Mac
+from provd.domain.roles import Role
 from provd.operations.registration import HostDefinition
 from provd.store.database import now
 from provd.web.app import create_app
@@ -96,7 +96,7 @@ async def test_a_viewer_gets_no_button_and_no_page_for_admins(tmp_path):
         token = await auth.create_token(parts.fleet, "me", by="a test", role=Role.VIEW)
         response = await get(parts, "/add", Authorization=f"Bearer {token.reveal()}")
         header, _, content = (await response.get_data(as_text=True)).partition("<main")
-        assert MAC in content
+        assert str(MAC) in content
         assert "<button" not in content.partition("</main>")[0]
         assert [f'href="/{one}"' in header for one in ("doctor", "settings", "access")] == [
             True,
