@@ -101,7 +101,8 @@ class Owner:
         plan, wishes = await self._plan("rescue", {"old_system_is_off": True, "leave_out": others})
         if plan["confirmation"]["guests"] or plan["needs_lower_votes"]:
             await self._carry_out("rescue", **plan["confirmation"])
-        if self.failures and "now offers that" in self.failures[-1]:
+        problems = re.split(r"[Gg]uest \d+: ", "".join(self.failures[-1:]))[1:]
+        if problems and all("now offers that" in one for one in problems):
             # A backup that the first plan could not open has lacked a volume.
             self.failures.pop()
             await self._carry_out("rescue", **(await self._plan("rescue", wishes))[0]["confirmation"])

@@ -88,6 +88,14 @@ def test_a_loss_is_true_if_no_copy_can_be_read(root, storage, expected):
     assert kinds(judge.false_forecasts("pve1")) == expected
 
 
+@pytest.mark.parametrize(("lacks", "expected"), [("", []), ("rootfs", ["false copy"])])
+def test_an_older_backup_must_hold_the_volume_for_which_it_is_named(lacks, expected):
+    server = evolve(SERVER, backups=(Backup("nas", HOUR, "rootfs"), Backup("nas", DAY, lacks)))
+    backups = contents.storage_of(death(server=server)[0], "nas").backups
+    root = volume("rootfs", "nothing") | {"older_backup": min(backups, key=backups.get)}
+    assert kinds(death([root, RIGHT[1]], server)[1].false_forecasts("pve1")) == expected
+
+
 @pytest.mark.parametrize(
     "damage",
     [

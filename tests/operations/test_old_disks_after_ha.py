@@ -54,3 +54,4 @@ async def test_the_way_home_cannot_overwrite_what_a_silent_node_has(lab, jobs):
     found = await lab.fate("scsi0: tank:vm-100-disk-0\n", node="pve2")
     assert "pve2 may have it too" in found.message
     assert ("mv " in found.message) == ("`pvesr disable 100-0 && mv " in found.message) == bool(jobs)
+    assert ("could not read the replication jobs" in found.message) == (jobs is None)

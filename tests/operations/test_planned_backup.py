@@ -6,7 +6,10 @@ import pytest
 from attrs import evolve
 
 from operations.step_lab import context_on
+from preflight.test_fates import SAVED, VM, cluster
+from preflight.test_fates import lab as lab
 from provd.domain.cluster.fates import Backup
+from provd.domain.cluster.guest_tasks import finding_of
 from provd.domain.cluster.replacement import GuestRestore, Replacement, ShownBackup
 from provd.domain.errors import ClusterFailed
 from provd.domain.operations import Kind
@@ -33,3 +36,12 @@ async def test_only_the_owner_can_order_an_older_backup(parts):
     require_planned_age(context, 101, backup("usb:old", -2))
     ordered = evolve(context, operation=evolve(context.operation, kind=Kind.GUESTS))
     require_planned_age(ordered, 100, backup("usb:old", -2))
+
+
+async def test_the_list_of_guests_offers_the_backup_within_reach(lab):
+    lab.view = evolve(lab.view, cluster=cluster(3))
+    lab.storages["silent"] = lab.storages["nas"]
+    lab.has("local-lvm")
+    older = lab.backup(30, SAVED)
+    found = await lab.fate(VM)
+    assert (found.backup.volume, "restore" in finding_of(found).actions) == (older, True)

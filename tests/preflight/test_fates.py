@@ -415,3 +415,12 @@ async def test_an_older_backup_that_does_not_open_may_have_the_lost_volume(lab):
     unread = lab.backup(20, "")
     found = await lab.fate(VM.replace("local-lvm", "nas") + second)
     assert (found.fate, f"{unread}, because it cannot be read" in found.message) == ("unknown", True)
+
+
+async def test_an_older_backup_is_named_also_behind_a_final_backup(lab):
+    both = f"{VM}scsi1: local-lvm:vm-100-disk-1\nscsi2: local-lvm:vm-100-disk-2\n"
+    maps = [f"#qmdump#map:scsi{slot}:drive-scsi{slot}:local-lvm:raw:\n" for slot in range(3)]
+    final = lab.backup(1, both + maps[0] + maps[1], notes="provd final backup of web.")
+    older = lab.backup(30, both + maps[0] + maps[2])
+    found = await lab.fate(both)
+    assert (found.backup.volume, f"{older} has scsi2" in found.message) == (final, True)

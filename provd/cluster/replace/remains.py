@@ -94,6 +94,9 @@ class StoredGuest:
         """Of its configuration, below that of its node."""
         return "lxc" if self.kind == "lxc" else "qemu-server"
 
+    def file_on(self, node: str) -> str:
+        return f"/etc/pve/nodes/{node}/{self.directory}/{self.vmid}.conf"
+
     @property
     def program(self) -> str:
         return program_of(self.kind)

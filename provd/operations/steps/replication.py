@@ -50,8 +50,9 @@ async def keep_old_disks(context: Context, vmids: Sequence[int]) -> None:
 
     The leftover can be that of an earlier death, after which the owner has enabled the job again.
     """
+    all_jobs = await _jobs(context) if vmids else ()
     for vmid in vmids:
-        found = [job for job in await _jobs(context) if job.guest == vmid and job.involves(context.node)]
+        found = [job for job in all_jobs if job.guest == vmid and job.involves(context.node)]
         is_done = context.owes(leftovers.set_aside_step(vmid)) and all(job.disabled for job in found)
         if (jobs := [job.id for job in found]) and not is_done:
             await replication.set_enabled(context.services.admin, jobs, enabled=False, avoid=context.node)

@@ -44,7 +44,7 @@ async def read_ahead(inquiry: Inquiry, guests: Sequence[StoredGuest]) -> None:
 async def with_backup(inquiry: Inquiry, guest: StoredGuest, found: GuestRemains, wanted: str) -> GuestRemains:
     listed, unsearched = await list_backups(inquiry, guest, wanted.partition(":")[0])
     found = evolve(found, unsearched=[*found.unsearched, *unsearched], is_backup_chosen=bool(wanted))
-    passed_over, opened = [], 0
+    passed_over, behind, opened = [], [], 0
     kept = restoration(found, elsewhere=inquiry.is_rescue).kept
     needed = {one.key for one in found.volumes if one.key not in kept and not one.is_path}
     for one in listed:
@@ -57,6 +57,7 @@ async def with_backup(inquiry: Inquiry, guest: StoredGuest, found: GuestRemains,
             continue
         if (final := found.backup) is not None:
             if not fit.holds & needed > final.holds & needed:
+                behind.append(one)
                 continue
             passed_over.append(f"{final.volume}, because it lacks {', '.join(sorted(needed - final.holds))}")
         found = evolve(found, backup=fit, restore_obstacle=await _obstacle(inquiry, guest, one))
@@ -65,7 +66,7 @@ async def with_backup(inquiry: Inquiry, guest: StoredGuest, found: GuestRemains,
             break
     found = evolve(found, passed_over=passed_over[:BACKUPS_READ])
     sound = [one for one in listed if not one.defect and not wanted]
-    for one in sound[opened:BACKUPS_READ]:
+    for one in [*behind, *sound[opened:BACKUPS_READ]]:
         found = await _with_older(inquiry, guest, found, one, needed)
     return found
 

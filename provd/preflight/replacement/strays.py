@@ -10,16 +10,20 @@ from provd.preflight.replacement.witnesses import ClusterView
 
 
 def with_way_home(found: GuestFate, stored: StoredGuest, home: str, view: ClusterView) -> GuestFate:
-    if home not in view.online or view.jobs is None or not _needs_home(found, view):
+    if home not in view.online or not _needs_home(found, view):
         return found
+    if view.jobs is None:
+        unread = "provd could not read the replication jobs. Check again when `pvesr list` works."
+        return evolve(found, message=f"{found.message} {unread}")
     vmid, jobs = stored.vmid, view.jobs_of(stored.vmid)
     # A job turns around when its guest moves, and would overwrite what the other node has.
     commands = [["pvesr", "disable", one.id] for one in jobs]
     if (service := view.service(vmid)) is not None:
         # HA only follows the file of a service that is stopped (pve-ha-manager, Manager.pm).
         commands.append(["ha-manager", "set", service.sid, "--state", "disabled"])
-    files = (f"/etc/pve/nodes/{one}/{stored.directory}/{vmid}.conf" for one in (stored.node, home))
-    line = " && ".join(map(shlex.join, [*commands, ["mv", *files]]))
+    line = " && ".join(
+        map(shlex.join, [*commands, ["mv", stored.file_on(stored.node), stored.file_on(home)]])
+    )
     advice = (
         f"If it has run on no other node since {home} failed, run `{line}` on {home}, and check again. "
         "That brings its configuration back, and changes no disk. It stays off until you start it."

@@ -182,4 +182,4 @@ def _row(one: Stranded, verdict: Verdict, message: str, advice: str = "") -> Pla
 
 
 def _file(one: Stranded) -> str:
-    return f"/etc/pve/nodes/{one.stored.node}/{one.stored.directory}/{one.vmid}.conf"
+    return one.stored.file_on(one.stored.node)
