@@ -14,10 +14,14 @@ from provd.manual.pages import START, Page, pages
 LINKS = {"link_open": "href", "image": "src"}
 
 
+def parser() -> MarkdownIt:
+    """HTML in a page stays text."""
+    return MarkdownIt("commonmark", {"html": False}).enable("table")
+
+
 @cache
 def render(page: Page) -> str:
-    """HTML in the page stays text."""
-    markdown = MarkdownIt("commonmark", {"html": False}).enable("table")
+    markdown = parser()
     tokens = markdown.parse(page.text)
     for token, following in pairwise(tokens):
         if token.type == "heading_open":
@@ -33,8 +37,11 @@ def render(page: Page) -> str:
 
 def anchor(heading: Token) -> str:
     """As on GitHub and Gitea, so that the same links work there."""
-    text = "".join(child.content for child in heading.children or ())
-    return re.sub(r"[^\w -]", "", text.lower()).replace(" ", "-")
+    return re.sub(r"[^\w -]", "", plain_text(heading).lower()).replace(" ", "-")
+
+
+def plain_text(token: Token) -> str:
+    return "".join(" " if child.type == "softbreak" else child.content for child in token.children or ())
 
 
 def address_of(page: Page) -> str:

@@ -12,6 +12,8 @@ from provd.domain.errors import ConfigError
 START = "README"
 DOCS = "deploy/docs"
 ATTACHED = ("deploy/examples/*", "deploy/*.png", "deploy/*.json", "deploy/*.yaml")
+MERGED: dict[str, str] = {}
+"""The names of former pages, and the `page` or `page#anchor` that has their subject."""
 
 
 @frozen
@@ -43,6 +45,13 @@ def pages() -> Mapping[str, Page]:
     place = {name: place for place, name in enumerate(re.findall(rf"{DOCS}/([\w-]+)\.md", start.text))}
     files = sorted((folder / DOCS).glob("*.md"), key=lambda file: place.get(file.stem, len(start.text)))
     return {START: start} | {file.stem: _read(folder, file) for file in files}
+
+
+@cache
+def chapters() -> Mapping[str, list[Page]]:
+    """Each row of that table is a chapter."""
+    rows = re.findall(rf"^\| ([^|\[]+) \|(.*{DOCS}.*)", pages()[START].text, re.MULTILINE)
+    return {title: [one for one in pages().values() if f"({one.path})" in links] for title, links in rows}
 
 
 @cache

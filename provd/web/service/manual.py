@@ -1,11 +1,13 @@
 """The manual. Requests select an entry of a dictionary, and never become a path."""
 
 import trio
-from quart import Blueprint, Response
+from quart import Blueprint, Response, request
 
 from provd.domain.errors import NotFound
-from provd.manual.pages import START, attachments, pages
+from provd.manual.pages import MERGED, START, attachments, chapters, pages
 from provd.web.rendering import Pages
+
+LONGEST_QUERY = 200
 
 
 def blueprint(dashboard: Pages) -> Blueprint:
@@ -15,8 +17,11 @@ def blueprint(dashboard: Pages) -> Blueprint:
     @routes.get("/manual")
     @routes.get("/manual/<name>")
     async def show_page(name: str = START) -> Response:
+        if name in MERGED:
+            return Response(b"", status=302, headers={"Location": f"/manual/{MERGED[name]}"})
         page = dashboard.open("service/manual.html")
-        return page.draw(**await trio.to_thread.run_sync(read, name))
+        query = request.args.get("q", "").strip()[:LONGEST_QUERY]
+        return page.draw(**await trio.to_thread.run_sync(read, name, query))
 
     @routes.get("/manual/files/<path:path>")
     async def show_file(path: str) -> Response:
@@ -29,10 +34,17 @@ def blueprint(dashboard: Pages) -> Blueprint:
     return routes
 
 
-def read(name: str) -> dict[str, object]:
+def read(name: str, query: str) -> dict[str, object]:
     from provd.manual.html import address_of, render  # loads the parser only if it is needed
+    from provd.manual.search import search
 
     if (page := pages().get(name)) is None:
         raise NotFound(f"the manual has no page {name}")
-    contents = [(address_of(one), "Overview" if one.name == START else one.title) for one in pages().values()]
-    return {"title": "Manual" if name == START else page.title, "text": render(page), "contents": contents}
+    return {
+        "title": "Manual" if name == START else page.title,
+        "text": render(page),
+        "chapters": chapters(),
+        "address_of": address_of,
+        "query": query,
+        "matches": search(query) if query else [],
+    }

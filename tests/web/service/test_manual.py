@@ -2,15 +2,25 @@
 
 import re
 from pathlib import Path
-from urllib.parse import urldefrag, urljoin
+from urllib.parse import urldefrag, urlencode, urljoin
 
 import pytest
+from click.testing import CliRunner
 
+from provd.cli.manual import manual as command
 from provd.manual import pages as manual
 from provd.manual.html import address_of, render
+from provd.manual.search import ABOUT_THE_PROJECT, search
 from web.page_lab import Page, get, html
 
 PACKAGE = Path(__file__).parents[3] / "provd"
+RELEASED = """
+absence add-machine api backups benchmarks changelog cluster-types cluster command-line configuration
+dashboard development disks getting-started glossary guests image-cache install machines monitoring
+network-boot next-boot notifications operations power profile rebuild-details rebuild recovery
+replace-details replace restore saved-files scheduled-updates security selftest tested update-details
+updates upgrading
+"""
 
 
 async def broken(parts, links):
@@ -68,3 +78,33 @@ async def test_other_files_are_not_served(parts, path):
 def test_html_in_a_page_stays_text():
     page = Page(render(manual.Page("a", "a.md", "<script>alert(1)</script> [a](javascript:alert(1))")))
     assert [tag for tag, _ in page.elements] == ["p"]
+
+
+@pytest.mark.parametrize(
+    ("query", "expected"), [("Wake-on-LAN", "power"), ("how do I get notified by ntfy?", "notifications")]
+)
+async def test_the_search_leads_to_the_page_that_explains_it(parts, query, expected):
+    text = await html(parts, f"/manual?{urlencode({'q': query})}")
+    links = re.findall(r'<h2><a href="([^"]+)"', text)
+    assert urldefrag(links[0]).url == f"/manual/{expected}"
+    assert await broken(parts, links) == []
+    printed = CliRunner().invoke(command, ["--search", query]).output
+    assert printed.partition("\n")[0].endswith(f"(provd manual {expected})")
+
+
+def test_the_search_finds_each_page_by_its_title():
+    titles = {one.title: one for one in manual.pages().values() if one.name not in ABOUT_THE_PROJECT}
+    assert [it for it, page in titles.items() if page not in [one.section.page for one in search(it)]] == []
+
+
+@pytest.mark.parametrize("query", ["<qqq zzz='1'>", "(*[\\", "x" * 5000])
+async def test_a_query_without_a_match_stays_text(parts, query):
+    text = await html(parts, f"/manual?{urlencode({'q': query})}")
+    assert ("has none of these words" in text, "<qqq" in text) == (True, False)
+
+
+async def test_the_names_of_former_pages_lead_to_their_subject(parts):
+    assert set(RELEASED.split()) <= manual.pages().keys() ^ manual.MERGED.keys()
+    links = {(await get(parts, f"/manual/{name}")).headers["Location"] for name in manual.MERGED}
+    assert await broken(parts, links) == []
+    assert [name for name in manual.MERGED if CliRunner().invoke(command, [name]).exit_code] == []
