@@ -17,6 +17,7 @@ import click
 from provd.cli.errors import Blocked, Failed, NotAccepted, Unanswered, Unreachable, WrongUse
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import capitalized
+from provd.system.installation import start_command
 from provd.system.local_socket import SERVICE, socket_path
 from provd.system.small_files import LARGEST_CERTIFICATES, read_file
 
@@ -123,8 +124,8 @@ class Client:
                     f"provd does not start: {reason}\nCorrect this, then run `systemctl restart provd`"
                 )
             raise Unreachable(
-                f"provd is not running on this machine ({self.socket}). Start it with `systemctl start "
-                "provd`, or use the provd of another machine with `provd login URL`"
+                f"provd is not running on this machine ({self.socket}). Start it with `{start_command()}`, "
+                "or use the provd of another machine with `provd login URL`"
             )
         sudo_user = os.environ.get("SUDO_USER")
         headers = {"Sudo-User": quote(sudo_user, safe="@ ")} if sudo_user else {}

@@ -20,6 +20,7 @@ from provd.cli.tree.jobs import Map
 from provd.cli.tree.lazy import LazyCommands
 from provd.deprecated import commands as deprecated_commands
 from provd.domain.errors import ConfigError, ProvdError, leaves_of
+from provd.system.installation import in_docker
 
 SOURCES = {
     "status": "status:status",
@@ -242,4 +243,7 @@ def _run(arguments: Sequence[str]) -> int:
         if isinstance(exc, Blocked):
             print_checks([check for check in exc.checks if check["result"] != "ok"], err=True)
         exc.show()
+        parameter = exc.param if type(exc) is click.BadParameter else None
+        if parameter and isinstance(parameter.type, click.File | click.Path) and in_docker():
+            click.echo("The container does not see your files. See `provd manual docker`", err=True)
         return exc.exit_code

@@ -10,9 +10,9 @@ import click
 from provd.cli.client import Client
 from provd.cli.errors import Blocked, Failed, Unreachable, WrongUse
 from provd.cli.output import confirm, output_option, print_checks, print_json, yes_option
+from provd.cli.output_file import FILE, STDOUT, default_file, described, writing
 from provd.deprecated.fields import findings
 from provd.domain.errors import ConfigError
-from provd.system.files import private_draft
 from provd.web.report import FILE_NAME
 
 REPORT_SECONDS = 60.0
@@ -76,9 +76,9 @@ def router_settings(client: Client, name: str) -> str:
 @click.argument("operation", required=False)
 @click.option(
     "--output",
-    type=click.Path(dir_okay=False, allow_dash=True, readable=False, path_type=Path),
+    type=FILE,
     metavar="FILE",
-    help="Where to write it; - for stdout. Default: provd-report-TIME.txt in this directory.",
+    help="Where to write it; - for stdout. Default: provd-report-TIME.txt in this directory, or - in Docker.",
 )
 @yes_option
 @click.pass_obj
@@ -89,8 +89,8 @@ def report(client: Client, operation: str | None, output: Path | None, yes: bool
     OPERATION is a number, or the name of a host for its latest one. The default is the newest that failed,
     else the newest. If provd does not run, the file has what can be read without it.
     """
-    file = output or Path(FILE_NAME.format(datetime.now(UTC)))
-    to_stdout = file == Path("-")
+    file = output or default_file(FILE_NAME.format(datetime.now(UTC)))
+    to_stdout = file == STDOUT
     if overwrites := not to_stdout and os.path.lexists(file):
         if file.is_symlink() or not file.is_file():
             raise WrongUse(f"{file} is not a regular file. Choose another name with --output")
@@ -99,9 +99,10 @@ def report(client: Client, operation: str | None, output: Path | None, yes: bool
     if to_stdout:
         click.echo(text, nl=False)
         return
-    save_report(file, text.encode(), overwrites)
+    with writing(file, ["report", *filter(None, [operation]), "--output"], replaces=overwrites) as target:
+        target.write(text.encode())
     summary = text.partition("\n\n")[0].splitlines()[1:]
-    click.echo("\n".join([f"Saved the report to {file}", *summary]), err=True)
+    click.echo("\n".join([f"Saved the report to {described(file)}", *summary]), err=True)
 
 
 def report_text(client: Client, operation: str | None) -> str:
@@ -130,18 +131,6 @@ def why_unavailable(client: Client) -> str:
         if client.login is not None:
             raise
         return exc.message
-
-
-def save_report(file: Path, content: bytes, overwrites: bool) -> None:
-    try:
-        if overwrites:
-            with private_draft(file, content) as draft:
-                draft.replace(file)
-        else:
-            with open(os.open(file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "wb") as target:
-                target.write(content)
-    except OSError as exc:
-        raise Failed(f"Cannot write {file}: {exc.strerror}. Choose another place with --output") from exc
 
 
 @click.command("check-config")

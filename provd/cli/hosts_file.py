@@ -10,6 +10,7 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import EXIT_CHANGES, Blocked, WrongUse
 from provd.cli.output import WIDEST, confirm, output_option, print_json, print_table, yes_option
+from provd.cli.output_file import FILE, STDOUT, writing
 from provd.domain.checks import blocked, check_view
 from provd.domain.errors import ConfigError
 
@@ -93,7 +94,7 @@ def text_of(value: object) -> str:
 
 
 @click.command()
-@click.argument("file", type=click.Path(dir_okay=False, path_type=Path), required=False)
+@click.argument("file", type=FILE, required=False)
 @click.option(
     "-o",
     "--output",
@@ -116,11 +117,10 @@ def export(client: Client, file: Path | None, output: str, yes: bool) -> None:
         text = yaml.safe_dump(found, allow_unicode=True, sort_keys=False, width=WIDEST)
     else:
         text = json.dumps(found, indent=2, ensure_ascii=False) + "\n"
-    if file is None:
+    if file is None or file == STDOUT:
         click.echo(text, nl=False)
         return
     if file.exists():
         confirm(f"Replace {file}?", yes)
-    new = file.with_name(f"{file.name}.new")
-    new.write_text(text)
-    new.replace(file)
+    with writing(file, ["export", "--output", output], mode=0o666) as target:
+        target.write(text.encode())

@@ -5,6 +5,7 @@ As root, they open files as the owner of the state directory, so that provd can 
 
 import os
 import pwd
+import sys
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
 from functools import partial
@@ -12,7 +13,7 @@ from io import BufferedReader
 from pathlib import Path
 from shutil import copyfileobj
 from tempfile import TemporaryDirectory
-from typing import IO, Any
+from typing import IO, Any, cast
 
 import attrs
 import trio
@@ -221,6 +222,8 @@ def restore_backup(file: Path | None, backup: Path) -> tuple[Path | None, list[s
             for suffix in ("", "-wal")
             if (path := backup.with_name(f"{backup.name}{suffix}")).exists()
         }
+        if backup == Path("-"):
+            backup, sources = Path("stdin"), {"": cast("BufferedReader", sys.stdin.buffer)}
         for suffix, source in sources.items():
             check_before_copy(source, b"" if suffix else SQLITE_HEADER)
         stack.enter_context(as_owner(state_dir))

@@ -17,6 +17,8 @@ STATUS_AT = 40
 """After `modes`, padded, and four longs."""
 STA_UNSYNC = 0x40
 
+SET_CLOCK = "Run `timedatectl set-ntp true`, or `apt install chrony`. For a container, do that on its host."
+
 
 def check_clock() -> Check:
     try:
@@ -28,8 +30,7 @@ def check_clock() -> Check:
     return warning(
         "clock",
         "NTP does not synchronize the clock of this machine.",
-        advice="Run `timedatectl set-ntp true`, or `apt install chrony`. Certificates and join tickets need "
-        "the correct time.",
+        advice=f"{SET_CLOCK} Certificates and join tickets need the correct time.",
     )
 
 

@@ -16,6 +16,7 @@ from attrs import evolve, frozen
 from provd.domain.checks import Check, Result, blocked, ok, warning
 from provd.domain.errors import ConfigError
 from provd.netboot.interfaces import address_in, find
+from provd.system.installation import how_to_grant, in_docker
 
 CAP_NET_BIND_SERVICE, CAP_NET_RAW = 10, 13
 """Their bits in capabilities(7)."""
@@ -108,13 +109,10 @@ def check_dhcp_port(port: Port, daemon: Collection[int], pid: int) -> Check:
         return ok("ports", f"{port} is shared with {others}, which also receives relayed requests.")
     if may(pid, CAP_NET_RAW):
         return ok("ports", f"{port} is used exclusively by {others}; provd listens on a raw socket.")
-    return blocked(
-        "ports",
-        f"{port} is used exclusively by {others}.",
-        advice="Let it share the port (dnsmasq: bind-interfaces), or give provd CAP_NET_RAW: run "
-        "`systemctl edit provd` and add it to AmbientCapabilities= and CapabilityBoundingSet= under "
-        "[Service].",
-    )
+    advice = "Let it share the port (dnsmasq: bind-interfaces)"
+    if not in_docker():  # The image's Python can only get the capability that its file names.
+        advice += f", or give provd CAP_NET_RAW: {how_to_grant('CAP_NET_RAW')}"
+    return blocked("ports", f"{port} is used exclusively by {others}.", advice=f"{advice}.")
 
 
 def judge_holders(port: Port, found: Sequence[Holder], daemon: Collection[int], *, certain: bool) -> Check:
@@ -238,8 +236,7 @@ def check_privileges(pid: int, name: str, ports: Collection[int]) -> Check:
     return blocked(
         check,
         f"{name} may not listen on ports {wanted}: it lacks CAP_NET_BIND_SERVICE.",
-        advice="As a service: run `systemctl edit provd` and add under [Service] both "
-        "AmbientCapabilities=CAP_NET_BIND_SERVICE and CapabilityBoundingSet=CAP_NET_BIND_SERVICE. "
+        advice=f"As a service: {how_to_grant('CAP_NET_BIND_SERVICE')}. "
         f"Otherwise run it as root, or `sysctl net.ipv4.ip_unprivileged_port_start={low[0]}`.",
     )
 

@@ -7,6 +7,7 @@ import trio
 from attrs import frozen
 
 from provd.domain.checks import Check, unknown
+from provd.system.installation import log_command
 
 log = logging.getLogger(__name__)
 
@@ -32,7 +33,7 @@ async def run(probes: Sequence[Probe]) -> list[Check]:
                 log.exception("the check of %s failed", probe.name)
                 sentence = f"The check failed: {str(exc) or type(exc).__name__}."
                 found[number].append(
-                    unknown(probe.name, sentence, advice="See the journal: journalctl -u provd")
+                    unknown(probe.name, sentence, advice=f"`{log_command()}` has the error.")
                 )
         if scope.cancelled_caught:
             found[number].append(unknown(probe.name, f"The check timed out after {probe.seconds:.0f} s."))

@@ -39,7 +39,7 @@ class Duty:
     covered_by: tuple[str, ...] = ()
     """The names of concerns that say more about the same gap. `NAME:{subject}` has it among its facts."""
     event: Event = Event.CONCERN_BEGAN
-    advice: str = "Read `journalctl -u provd`, and restart provd if it names no cause."
+    advice: str = "Read `{log}`, and restart provd if it names no cause."
     label: str = "Check provd"
     command: str = "provd doctor"
     href: str = "/doctor"

@@ -7,12 +7,13 @@ from attrs import evolve
 
 from provd.domain.activity import Event
 from provd.domain.checks import Check, blocked
-from provd.domain.duties import Standing, Verdict
+from provd.domain.duties import Duty, Standing, Verdict
 from provd.domain.health import Status
 from provd.domain.hosts import Host
 from provd.domain.operations import Operation
 from provd.health.concerns import CHECK_CLUSTER, Action, Concern, Finding, Unseen
 from provd.health.nodes import NodeReport
+from provd.system.installation import log_command
 
 COMMON_CAUSES = ("threads", "database")
 """These concerns stop nearly all other duties."""
@@ -96,7 +97,7 @@ def _explained_by(concern: Concern) -> list[tuple[str, str]]:
 
 
 def vital_check(standing: Standing) -> Check:
-    return blocked(standing.duty.name, standing.gap, advice=standing.duty.advice)
+    return blocked(standing.duty.name, standing.gap, advice=_advice(standing.duty))
 
 
 def _concern(standing: Standing, hosts: Mapping[str, Host]) -> Concern:
@@ -107,7 +108,7 @@ def _concern(standing: Standing, hosts: Mapping[str, Host]) -> Concern:
         label=duty.label,
         href=page + duty.href if duty.href.startswith("#") else duty.href,
         command=duty.command.format(subject=subject),
-        advice=duty.advice.format(subject=subject),
+        advice=_advice(duty, subject),
     )
     concern = Concern(
         name=duty.name,
@@ -125,3 +126,7 @@ def _concern(standing: Standing, hosts: Mapping[str, Host]) -> Concern:
         # That concern has ended, or a short outage hides it. The next attempt decides.
         return evolve(concern, grace=concern.grace + duty.retry + duty.deadline)
     return concern
+
+
+def _advice(duty: Duty, subject: str = "") -> str:
+    return duty.advice.format(subject=subject, log=log_command())

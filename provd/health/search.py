@@ -7,6 +7,7 @@ from provd.health.concerns import CHECK_PROVD, Concern, Finding, Unseen
 from provd.store.background import report_failure
 from provd.store.database import now
 from provd.store.host_changes import Fleet
+from provd.system.installation import log_command
 
 TASK = "the search for problems"
 LOG_EVERY = timedelta(minutes=5)
@@ -14,7 +15,7 @@ LOG_EVERY = timedelta(minutes=5)
 
 INCOMPLETE = Concern(
     name="search",
-    message="provd may miss problems, because one of its checks fails. `journalctl -u provd` has the error.",
+    message=f"provd may miss problems, because one of its checks fails. `{log_command()}` has the error.",
     action=CHECK_PROVD,
 )
 

@@ -41,6 +41,7 @@ from provd.store import hosts, operations, steps
 from provd.store.background import contained, keep_running
 from provd.store.host_changes import Change, Fleet
 from provd.store.retry import until_available
+from provd.system.installation import log_command
 from provd.system.journal import log_context
 
 log = logging.getLogger("provd.operations")
@@ -390,5 +391,5 @@ def explain(exc: Exception, operation: Operation) -> Reason:
     log.error("an operation failed because of a bug", exc_info=exc)
     return Reason(
         f"Internal error ({type(exc).__name__}).",
-        advice=[f"Read the traceback: `journalctl -u provd PROVD_OPERATION={operation.id}`."],
+        advice=[f"Read the traceback: `{log_command(operation.id)}`."],
     )

@@ -17,6 +17,7 @@ from provd.domain.errors import StoreError
 from provd.recovery.contents import require_room
 from provd.recovery.copy_file import is_copy, owner_of
 from provd.system.files import sync_path
+from provd.system.installation import in_docker
 from provd.system.threads import lane
 
 T = TypeVar("T")
@@ -115,6 +116,7 @@ async def _in_thread(directory: Path, work: Callable[[], T], seconds: float) -> 
         raise StoreError(SILENT) from exc
     except OSError as exc:
         allow = f"Allow it with `systemctl edit provd`: ReadWritePaths=-{directory} under [Service]"
-        raise StoreError(
-            f"provd cannot write there: {exc.strerror}", advice=[allow] if exc.errno == errno.EROFS else []
-        ) from exc
+        advice = [allow] if exc.errno == errno.EROFS else []
+        if in_docker() and exc.errno in (errno.EROFS, errno.ENOENT, errno.EACCES):
+            advice = ["Mount it into the container, as `provd manual docker` describes"]
+        raise StoreError(f"provd cannot write there: {exc.strerror}", advice=advice) from exc

@@ -101,4 +101,4 @@ def _report(machine: Machine, *, is_update: bool, was_active: bool) -> None:
         print("\nprovd is running. Open this link to sign in:\n", flush=True)
         command = "/usr/bin/provd" if PACKAGED else COMMAND
         subprocess.run([command, "--server", SOCKET, "sign-in"], check=False)
-        print("For a new link: sudo provd sign-in")
+        print("For a new link, run as root: provd sign-in")

@@ -1,6 +1,5 @@
 """The network identity of the machine that provd runs on."""
 
-import os
 import socket
 import sys
 from contextlib import suppress
@@ -9,6 +8,7 @@ from pathlib import Path
 from urllib.parse import urlsplit
 
 from provd.domain.hosts import IPAddress
+from provd.system.installation import in_docker
 
 SYS_NET = Path("/sys/class/net")
 PROC_NET = Path("/proc/net")
@@ -26,7 +26,7 @@ def own_macs() -> frozenset[str]:
 
 def hides_cards() -> bool:
     """Whether this is provd's container image, and sees no network card of the machine around it."""
-    return "PROVD_CONTAINER" in os.environ and not any(SYS_NET.glob("*/device"))
+    return in_docker() and not any(SYS_NET.glob("*/device"))
 
 
 def gateway_macs() -> dict[str, str]:

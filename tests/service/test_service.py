@@ -43,6 +43,8 @@ def test_checkout(release: str, tmp_path: Path, compiled: Path) -> None:
             assert LINK in machine.run(INSTALL)
         else:
             assert LINK in proxmox_container(machine, tmp_path, "--id", "100")
+            shell_of_pct_enter = ("env", "PATH=/usr/bin", "HOME=/root", "bash", "-ic")
+            assert "provd " in machine.run(*shell_of_pct_enter, "provd --version")
         starts_without_answering_dhcp(machine)
         machine.run("systemctl", "stop", "provd")
         configure(machine)

@@ -20,6 +20,7 @@ from provd.cli.output import (
     print_table,
     yes_option,
 )
+from provd.cli.output_file import cannot_write
 from provd.domain.text.file_names import escaped, unescaped
 from provd.domain.text.labels import source_label
 from provd.domain.text.wording import size
@@ -79,7 +80,7 @@ def files(
         )
     elif download:
         found = client.get(api, path=wanted, source=source, limit=1)
-        file = _download(client, api, found, to or ".", yes)
+        file = _download(client, host, api, found, to or ".", yes)
         if file is None:
             _print_others(found)
             return
@@ -185,7 +186,7 @@ def _print_changes(found: Json) -> None:
     click.echo(found["diff"], nl=False)
 
 
-def _download(client: Client, api: str, found: Json, to: str, yes: bool) -> Path | None:
+def _download(client: Client, host: str, api: str, found: Json, to: str, yes: bool) -> Path | None:
     """The file gets its name only when it is complete. None: it went to stdout."""
     from tempfile import TemporaryDirectory
 
@@ -222,5 +223,6 @@ def _download(client: Client, api: str, found: Json, to: str, yes: bool) -> Path
                 confirm(f"{file} was created meanwhile. Overwrite it?", yes)
             new.replace(file)
     except OSError as exc:
-        raise Failed(f"Cannot write {file}: {exc.strerror}. Choose another place with --to") from exc
+        command = ["host", "files", host, entry["path"], "--from", _name(found["source"]), "--to"]
+        raise cannot_write(file, exc, command) from exc
     return file

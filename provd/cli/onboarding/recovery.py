@@ -1,9 +1,8 @@
 """`provd recovery`: copies of provd, the recovery key, and the takeover from a copy."""
 
-import os
 import sys
 import time
-from contextlib import suppress
+from contextlib import redirect_stdout, suppress
 from pathlib import Path
 from typing import IO
 
@@ -22,17 +21,17 @@ from provd.cli.output import (
     print_table,
     yes_option,
 )
+from provd.cli.output_file import FILE, STDOUT, default_file, described, writing
 from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
 from provd.recovery.key import parse_recovery_key
+from provd.system.installation import log_command
 from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, read_at_most
 
 PATH = "/api/recovery"
 PIECE = 1 << 20
 START_SECONDS = 120.0
 COPY_SECONDS = 900.0
-
-new_file = click.Path(dir_okay=False, path_type=Path)
 
 
 @click.group()
@@ -49,22 +48,25 @@ def status(client: Client, output: str) -> None:
 
 
 @recovery.command()
-@click.argument("key_file", type=new_file, default="provd-recovery-key.txt")
+@click.argument("key_file", type=FILE, default=lambda: default_file("provd-recovery-key.txt"))
 @click.option("--new-key", is_flag=True, help="Replace the key, and the copies that were made with it.")
 @click.pass_obj
 def on(client: Client, key_file: Path, new_key: bool) -> None:
-    """Save a recovery key to KEY_FILE, and turn copies on. provd cannot show the key again."""
+    """Save a recovery key to KEY_FILE, and turn copies on. provd cannot show the key again.
+
+    KEY_FILE can be - for stdout, which is the default in Docker. Otherwise it is provd-recovery-key.txt.
+    """
     if client.get(PATH)["on"] and not new_key:
         raise Failed("Copies are on already. If you have lost the key, use --new-key")
-    if key_file.exists():
+    if key_file != STDOUT and key_file.exists():
         raise Failed(f"{key_file} exists. Name another file for the key")
     key = client.post(f"{PATH}/key")
-    with open(os.open(key_file, os.O_WRONLY | os.O_CREAT | os.O_EXCL, 0o600), "w") as file:
-        file.write(key["file"])
-        file.flush()
-        os.fsync(file.fileno())
-    click.echo(f"Saved the recovery key to {key_file}. Move it to a place outside the cluster", err=True)
-    show(client.request("PUT", PATH, {"recovery_key": key["recovery_key"]}))
+    command = ["recovery", "on", *["--new-key"] * new_key]
+    with writing(key_file, command, is_text=True, replaces=False) as file:
+        file.write(key["file"].encode())
+    click.echo(f"Wrote the recovery key to {described(key_file)}. Keep it outside the cluster", err=True)
+    with redirect_stdout(sys.stderr if key_file == STDOUT else sys.stdout):
+        show(client.request("PUT", PATH, {"recovery_key": key["recovery_key"]}))
 
 
 @recovery.command()
@@ -105,20 +107,16 @@ def directory(client: Client, path: str) -> None:
 
 
 @recovery.command()
-@click.argument("file", type=new_file)
+@click.argument("file", type=FILE)
 @click.pass_obj
 def download(client: Client, file: Path) -> None:
-    """Save a new copy to FILE."""
-    new = file.with_name(f"{file.name}.new")
-    try:
-        with new.open("wb") as target, client.stream(f"{PATH}/file", COPY_SECONDS) as response:
-            target.writelines(response.iter_bytes())
-            target.flush()
-            os.fsync(target.fileno())
-        new.replace(file)
-    finally:
-        new.unlink(missing_ok=True)
-    click.echo(f"Saved a copy to {file}. Keep it on another machine than provd", err=True)
+    """Save a new copy to FILE, or with - to stdout."""
+    with (
+        writing(file, ["recovery", "download"]) as target,
+        client.stream(f"{PATH}/file", COPY_SECONDS) as got,
+    ):
+        target.writelines(got.iter_bytes())
+    click.echo(f"Saved a copy to {described(file)}. Keep it on another machine than provd", err=True)
 
 
 @recovery.command()
@@ -205,7 +203,7 @@ def take_over(client: Client, request: Json, login: Json) -> None:
     deadline = time.monotonic() + START_SECONDS
     while (now := _status(client)) is None or now["recovered_at"] != done["recovered_at"]:
         if time.monotonic() > deadline:
-            raise Failed("The copy is ready, but provd has not started with it. See `journalctl -u provd`")
+            raise Failed(f"The copy is ready, but provd has not started with it. See `{log_command()}`")
         time.sleep(0.2)
     click.echo(f"Recovered provd from the copy of {minute(done['taken_at'])} ({done['source']})", err=True)
     for note in done["notes"]:

@@ -24,7 +24,8 @@ KEY_LIVES = timedelta(days=1)
 """How long a new host accepts the key, in case it cannot be removed."""
 
 KEY_IS_LOST = (
-    "If the key is lost, run `provd backup FILE` and `provd restore FILE`, which pause all operations"
+    "If the key is lost, stop provd and run `provd backup FILE` and `provd restore FILE`, "
+    "which pause all operations"
 )
 
 

@@ -9,6 +9,7 @@ import trio
 from provd.domain.machines.power import PowerFailed
 from provd.domain.text.secrets import Secret, without
 from provd.domain.text.untrusted_json import one_line
+from provd.system.installation import in_docker
 
 SEARCHED = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 PACKAGES = {"ipmitool": "ipmitool", "fence": "fence-agents"}
@@ -31,6 +32,8 @@ async def run(
     except FileNotFoundError as exc:
         package = next((name for start, name in PACKAGES.items() if command[0].startswith(start)), None)
         advice = f": apt install {package}" if package else ""
+        if in_docker():
+            advice = ": add its package to FENCE_AGENTS, as `provd manual docker` describes"
         raise PowerFailed(f"{command[0]} is not installed on provd's machine{advice}") from exc
     except OSError as exc:
         raise PowerFailed(f"{command[0]} cannot be started: {os.strerror(exc.errno or 0)}") from exc

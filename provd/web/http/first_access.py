@@ -15,6 +15,7 @@ from provd.store import auth as auth_rows
 from provd.store.cluster import accounts
 from provd.store.database import Store
 from provd.store.host_changes import Change, Fleet
+from provd.system.installation import own_command
 from provd.web.http import auth
 from provd.web.http.tls import fingerprint_to_compare
 
@@ -62,8 +63,9 @@ async def log_sign_in_links(config: Config, store: Store) -> None:
         link = await auth.create_sign_in_link(store, config.dashboard_url, FIRST_LINK_LIVES)
         # The only secret that provd logs: it works once and expires after a day.
         log.info(
-            "nobody has signed in yet: sign in at %s (works once; for a new link run: provd sign-in)",
+            "nobody has signed in yet: sign in at %s (works once; for a new link run: %s)",
             link.reveal(),
+            own_command("sign-in"),
         )
         if fingerprint := fingerprint_to_compare(config):
             log.info("the browser warns about provd's certificate; compare its SHA-256: %s", fingerprint)

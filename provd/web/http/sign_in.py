@@ -13,6 +13,7 @@ from werkzeug.wrappers import Response
 from provd.cluster.account_login import AccountLogin
 from provd.cluster.connect.login import describe
 from provd.domain.text.secrets import Secret
+from provd.system.installation import own_command
 from provd.web.http.account_sign_in import (
     HALF_LOGIN_SECONDS,
     AccountSignIn,
@@ -178,7 +179,9 @@ def _next_page() -> str:
 
 async def _page(**values: object) -> str:
     here = _url(_next_page())
-    return await render_template("service/sign-in.html", here=here, theme=chosen_theme(), **values)
+    return await render_template(
+        "service/sign-in.html", here=here, theme=chosen_theme(), command=own_command("sign-in"), **values
+    )
 
 
 async def _second_step(half: HalfLogin, problem: str = "") -> str:

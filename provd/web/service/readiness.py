@@ -11,6 +11,7 @@ from attrs import evolve
 from quart import Blueprint
 
 from provd.config.provisioning import Unknown
+from provd.doctor.clock import SET_CLOCK
 from provd.doctor.ports import lan_address
 from provd.doctor.storage import check_disk
 from provd.domain.checks import (
@@ -36,6 +37,7 @@ from provd.netboot.shim_authorities import describe_authorities
 from provd.settings import review
 from provd.store import activity, hosts, images, inventory_outbox
 from provd.store.database import now
+from provd.system.installation import log_command
 from provd.web.daemon_parts import Parts
 from provd.web.http.endpoints import endpoint
 from provd.web.service.running import what_runs
@@ -300,7 +302,7 @@ def clock(parts: Parts) -> Check:
         return blocked(
             "Clock",
             f"The clock is wrong: the history has entries from {duration(behind.total_seconds())} later.",
-            advice="Run `timedatectl set-ntp true`, or `apt install chrony`.",
+            advice=SET_CLOCK,
         )
     return evolve(parts.background_checks.clock, name="Clock")
 
@@ -317,7 +319,7 @@ def background_tasks(parts: Parts) -> Check | None:
     ]
     if not failures:
         return None
-    advice = "provd keeps running and tries again. Read the traceback: `journalctl -u provd`."
+    advice = f"provd keeps running and tries again. Read the traceback: `{log_command()}`."
     return warning("Background tasks", " ".join(failures), advice=advice)
 
 

@@ -131,7 +131,7 @@ async def test_uses_the_next_node_and_then_names_the_link(lab, fault):
     refused = await lab.browser().sign_in()
     assert (refused.status_code, await has_form(refused)) == (503, False)
     assert "No node of the cluster responds" in await alert(refused)
-    assert "sudo provd sign-in" in await refused.get_data(True)
+    assert "provd sign-in</code>" in await refused.get_data(True)
     assert lab.logins == [("pve2", "root@pam")]
     assert await (await lab.with_link()).status() == 200
 

@@ -97,7 +97,7 @@ def test_the_search_finds_each_page_by_its_title():
     assert [it for it, page in titles.items() if page not in [one.section.page for one in search(it)]] == []
 
 
-@pytest.mark.parametrize("query", ["<qqq zzz='1'>", "(*[\\", "x" * 5000])
+@pytest.mark.parametrize("query", ["<qqq zzz='qq'>", "(*[\\", "x" * 5000])
 async def test_a_query_without_a_match_stays_text(parts, query):
     text = await html(parts, f"/manual?{urlencode({'q': query})}")
     assert ("has none of these words" in text, "<qqq" in text) == (True, False)

@@ -1,0 +1,70 @@
+"""Writes the file that a command saves, or standard output in its place."""
+
+import os
+import shlex
+import sys
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from pathlib import Path
+from typing import IO
+
+import click
+
+from provd.cli.errors import Failed, WrongUse
+from provd.system.installation import in_docker
+
+STDOUT = Path("-")
+FILE = click.Path(dir_okay=False, allow_dash=True, readable=False, path_type=Path)
+EXEC = "docker compose exec -T provd"
+
+
+def default_file(name: str) -> Path:
+    """In Docker, commands run in a directory that they cannot write, and that the owner does not see."""
+    return STDOUT if in_docker() and Path.cwd() == Path("/") else Path(name)
+
+
+def described(file: Path) -> str:
+    if file == STDOUT:
+        return "standard output"
+    if not in_docker():
+        return str(file)
+    fetch = f"{EXEC} cat {shlex.quote(str(file.absolute()))} > {shlex.quote(file.name)}"
+    return f"{file} in the container (to get it out: `{fetch}`)"
+
+
+def cannot_write(file: Path, error: OSError, command: Sequence[str]) -> Failed:
+    """`command` has the arguments of provd that come before the name of the file."""
+    advice = "Choose another place" + (f" with {command[-1]}" if command[-1] in ("--output", "--to") else "")
+    if in_docker():
+        line = f"{EXEC} provd {shlex.join(command)} - > {shlex.quote(file.name)}"
+        advice = f"To save it outside the container, run `{line}`"
+    return Failed(f"Cannot write {file}: {error.strerror}. {advice}")
+
+
+@contextmanager
+def writing(
+    file: Path, command: Sequence[str], *, is_text: bool = False, replaces: bool = True, mode: int = 0o600
+) -> Iterator[IO[bytes]]:
+    """After a failure, no incomplete file is left, and an older one is unchanged."""
+    if file == STDOUT:
+        if sys.stdout.isatty() and not is_text:
+            hint = f", and use `{EXEC}`" if in_docker() else ""
+            raise WrongUse(f"A terminal would damage this file. Redirect it with `> FILE`{hint}")
+        yield sys.stdout.buffer
+        sys.stdout.buffer.flush()
+        return
+    new = file.with_name(f".provd-{os.urandom(6).hex()}") if replaces else file
+    try:
+        with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode), "wb") as target:
+            try:
+                yield target
+                target.flush()
+                os.fsync(target.fileno())
+                new.replace(file)
+            except BaseException:
+                new.unlink(missing_ok=True)
+                raise
+    except OSError as exc:
+        if exc.filename not in (None, str(new), new):  # The source has failed.
+            raise
+        raise cannot_write(file, exc, command) from exc

@@ -1,0 +1,37 @@
+"""The commands that differ between the ways to install provd."""
+
+import os
+import shutil
+
+
+def in_docker() -> bool:
+    """Whether this is provd's container image. It has no systemd, and nothing can be installed in it."""
+    return "PROVD_CONTAINER" in os.environ
+
+
+def own_command(arguments: str) -> str:
+    """As the owner types it on provd's machine. Proxmox VE and its container templates lack sudo."""
+    if in_docker():
+        return f"docker compose exec provd provd {arguments}"
+    return f"sudo provd {arguments}" if shutil.which("sudo") else f"provd {arguments}"
+
+
+def start_command() -> str:
+    return "docker compose up -d" if in_docker() else "systemctl start provd"
+
+
+def log_command(operation: int | None = None) -> str:
+    if in_docker():
+        return "docker compose logs provd"
+    return "journalctl -u provd" + ("" if operation is None else f" PROVD_OPERATION={operation}")
+
+
+def how_to_grant(capability: str) -> str:
+    if in_docker():
+        return (
+            f"add {capability.removeprefix('CAP_')} to cap_add in compose.yaml, and run `{start_command()}`"
+        )
+    return (
+        f"run `systemctl edit provd`, and add AmbientCapabilities={capability} and "
+        f"CapabilityBoundingSet={capability} under [Service]"
+    )
