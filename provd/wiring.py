@@ -98,6 +98,7 @@ from provd.preflight.protection import Protection
 from provd.preflight.replacement.collect import ReplacementReader
 from provd.preflight.replacement.old_machine import OldMachines
 from provd.preflight.rescue.collect import RescueReader
+from provd.preflight.restart_preview import RestartPreviews
 from provd.preflight.restoration import RestorationReader
 from provd.preflight.running_member import MemberChecks
 from provd.preflight.strangers import Strangers
@@ -367,6 +368,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 ),
                 selftest_machines=selftest_machines,
                 pending_updates=pending_updates,
+                restart_previews=RestartPreviews(member_checks.preview),
                 ready_marker=ReadyMarker(access=access, fleet=fleet, survey=connection.survey),
                 cluster_creator=creator,
                 cluster_connector=connector,

@@ -48,9 +48,7 @@ def of_pin(host: Host, pin: Pin, failed: Mapping[str, str]) -> Concern:
         own = (kernel for kernel, node in failed.items() if node == host.hostname)
         facts.add(f"an untried kernel after {oldest_first([pin.kernel, *own])[-1]}")
     if not pin.can_unpin:
-        action = Action(
-            label="Check for updates", href="/cluster#updates", command="provd cluster updates --refresh"
-        )
+        action = Action(label="Check for updates", href="/updates", command="provd cluster updates --refresh")
     elif pin.is_installed:
         action = on_page(host, "Try the newest kernel…", "restart --unpin-kernel", "#unpin")
     else:

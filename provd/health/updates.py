@@ -56,7 +56,7 @@ def _no_updates(obstacle: Obstacle, nodes: Mapping[str, Updates]) -> Concern:
         message=f"{listed(list(nodes))} cannot get all updates. {' '.join(one.message for one in checks)}",
         action=Action(
             label="Check for updates",
-            href="/cluster#updates",
+            href="/updates",
             command="provd cluster updates --refresh",
             advice=" ".join(one.advice for one in checks),
         ),

@@ -15,6 +15,7 @@ from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import Host, HostId, Mac, StaticAddress, parse_hostname
 from provd.domain.lifecycle import State
 from provd.domain.machines.identity import Identity, parse_label
+from provd.domain.operations import Kind
 from provd.installer.plan import make_plan
 from provd.preflight import occupants
 from provd.store import hosts, leftovers, operations
@@ -159,9 +160,8 @@ def _check_idle(db: Db, host: Host) -> None:
         raise Conflict(busy)
     renewal = renewals.latest(db)
     if renewal and renewal.active and any(one.host_id == host.id and not one.done for one in renewal.turns):
-        raise Conflict(
-            f"{host.hostname} waits for its {renewal.kind}: leave it out on the page Cluster first"
-        )
+        page = "Cluster" if renewal.kind is Kind.REBUILD else "Updates"
+        raise Conflict(f"{host.hostname} waits for its {renewal.kind}: leave it out on the page {page} first")
 
 
 def _check_unique(host: Host, others: list[Host]) -> None:

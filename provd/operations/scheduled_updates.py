@@ -55,7 +55,7 @@ SCHEDULE = Duty(
     advice="Remove the cause. Then wait for the next window, or run `provd cluster update`.",
     label="Show the schedule",
     command="provd cluster schedule show",
-    href="/cluster#schedule",
+    href="/updates#schedule",
 )
 
 

@@ -7,7 +7,7 @@ from attrs import evolve, frozen
 
 from provd.absence import conditions
 from provd.absence.facts import Absence, Purpose
-from provd.absence.guest_plan import plan_guests
+from provd.absence.guest_plan import GuestPlan, plan_guests
 from provd.absence.quorum import regain_quorum, unexpected_restart, unread_maintenance
 from provd.domain.checks import Check, impossible, ok, unknown, warning
 from provd.domain.cluster.updates import Outlook, Updates
@@ -51,6 +51,14 @@ class CheckedMember:
     def drains(self) -> bool:
         """Nothing moves the guests of the only member, or of one that is in maintenance."""
         return not self.facts.in_maintenance and self.facts.rest is not None and bool(self.facts.rest.nodes)
+
+    def restart(self, *, is_updated: bool) -> Absence:
+        return Absence(
+            purpose=Purpose.RESTART,
+            guests=Guests.chosen(move=self.drains, restart=self.choice.restart_guests),
+            shuts_down=self.choice.shut_down_guests,
+            is_updated=is_updated,
+        )
 
 
 @frozen(eq=False)
@@ -101,6 +109,19 @@ class MemberChecks:
             found = _without_pin(found)
         return (found if found.report.blockers else await self._restart(found)).report
 
+    async def preview(self, host_id: HostId) -> GuestPlan | str:
+        """The plan of an update that may restart and shut down guests, or why there is none. Only reads."""
+        choice = GuestChoice(restart_guests=True, shut_down_guests=True)
+        found = _checked(await self.preflight.collect_member(host_id), "updated", Updates(), choice)
+        if found.report.blockers:
+            return found.report.blockers[0].message
+        absence = found.restart(is_updated=True)
+        facts = await self.preflight.absences.add_to(found.facts, absence)
+        if not facts.knows_guests:
+            return "The cluster did not list them."
+        unread = [one for one in (facts.migrations, facts.configs, facts.view) if isinstance(one, str)]
+        return f"provd could not read them: {unread[0]}." if unread else plan_guests(absence, facts)
+
     async def start_maintenance(self, host_id: HostId, *, restart_guests: bool) -> CheckedMember:
         choice = GuestChoice(restart_guests=restart_guests)
         found = await self._ask(host_id, "put into maintenance", choice, refresh=False)
@@ -143,11 +164,7 @@ class MemberChecks:
         self, found: CheckedMember, alternative: str = "", *, is_updated: bool = False
     ) -> CheckedMember:
         """`alternative` is added to the advice of each check that blocks."""
-        choice, boot = found.choice, list[Check]()
-        guests = Guests.chosen(move=found.drains, restart=choice.restart_guests)
-        absence = Absence(
-            purpose=Purpose.RESTART, guests=guests, shuts_down=choice.shut_down_guests, is_updated=is_updated
-        )
+        absence, boot = found.restart(is_updated=is_updated), list[Check]()
 
         async def look_at_boot() -> None:
             kernel = found.updates.next_kernel if found.unpins else ""

@@ -45,7 +45,7 @@ UPDATES = Duty(
     advice="Make sure that provd can log in, and that `apt-get update` works there.",
     label="Check for updates",
     command="provd cluster updates --refresh",
-    href="/cluster",
+    href="/updates",
 )
 
 

@@ -54,6 +54,7 @@ from provd.operations.start_selftest import SelftestStarter
 from provd.operations.start_update import RestartStarter, UpdateStarter
 from provd.operations.start_wipe import WipeStarter
 from provd.preflight.protection import Protection
+from provd.preflight.restart_preview import RestartPreviews
 from provd.profile.old_system import OldSystem
 from provd.profile.saved.reading import SavedFiles
 from provd.progress.boot_trail import BootTrail
@@ -92,6 +93,7 @@ class Parts:
     selftest_starter: SelftestStarter
     selftest_machines: SelftestMachines
     pending_updates: PendingUpdates
+    restart_previews: RestartPreviews
     ready_marker: ReadyMarker
     cluster_creator: ClusterCreator
     cluster_connector: ClusterConnector

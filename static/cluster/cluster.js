@@ -1,13 +1,10 @@
 // Creates or renews the cluster: the first form selects hosts, which provd checks; the second one confirms.
 
-import { attempt } from "../common/attempt.js";
+import "./rollout.js";
 import { call, fragment, post } from "../common/api.js";
 import { wireForm } from "../common/forms.js";
 import { merge, refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
-import { wireClusterUpdates } from "./updates.js";
-
-wireClusterUpdates();
 
 let confirmed = () => {};
 
@@ -42,19 +39,5 @@ byId("main").addEventListener("input", ({ target }) => {
   if (target.name === "accept_untested") {
     byId("confirm-form")?.remove();
     byId("renew-form").requestSubmit();
-  }
-});
-
-// Pause, resume, end, or leave a host out.
-byId("main").addEventListener("click", async ({ target }) => {
-  const button = target.closest("[data-renewal]");
-  if (!button) return;
-  const [method, path] = button.dataset.renewal.split(" ");
-  button.disabled = true;
-  try {
-    await attempt(() => call(method, `/api/cluster/renewal${path}`));
-    await refresh();
-  } finally {
-    button.disabled = false;
   }
 });

@@ -3,7 +3,7 @@
 //   data-since, data-until   the duration
 //   data-due                 the time left
 //   data-begun               estimated progress (with data-before and data-usual in seconds)
-//   data-moment              the time in `datetime`: "ago", "minute", "clock" (with seconds) or "full" (with the date)
+//   data-moment              the time in `datetime`: "ago", "day", "minute", "clock" (with seconds) or "full" (with the date)
 
 import { duration, pace } from "./durations.js";
 
@@ -14,6 +14,8 @@ const ahead = Date.parse(document.body.dataset.now) - Date.now();
 const minute = new Intl.DateTimeFormat([], { hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
 const clock = new Intl.DateTimeFormat([], { hour: "2-digit", minute: "2-digit", second: "2-digit", hourCycle: "h23" });
 const day = new Intl.DateTimeFormat([], { day: "numeric", month: "short", hour: "2-digit", minute: "2-digit", hourCycle: "h23" });
+const thisYear = new Intl.DateTimeFormat([], { day: "numeric", month: "short" });
+const otherYear = new Intl.DateTimeFormat([], { dateStyle: "medium" });
 const full = new Intl.DateTimeFormat([], { dateStyle: "medium", timeStyle: "medium", hourCycle: "h23" });
 
 export const now = () => Date.now() + ahead;
@@ -52,7 +54,8 @@ function showMoment(element) {
   const date = at ? new Date(at) : null;
   const today = date && date.toDateString() === new Date(now()).toDateString();
   const shape = element.dataset.moment;
-  const format = shape === "full" ? full : !today ? day : shape === "minute" ? minute : clock;
+  const onlyDay = date?.getFullYear() === new Date(now()).getFullYear() ? thisYear : otherYear;
+  const format = shape === "full" ? full : shape === "day" ? onlyDay : !today ? day : shape === "minute" ? minute : clock;
   setText(element, date ? format.format(date) : "");
   element.title = date ? `${full.format(date)} (${at})` : "";
 }

@@ -1,4 +1,4 @@
-"""Updates and maintenance from the pages of a host and of the cluster."""
+"""Updates and maintenance from the page Updates and the page of a host."""
 
 from playwright.sync_api import expect
 
@@ -21,9 +21,10 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         offer_updates(machine.root, [*KERNEL, ("<b>tool", "1", "2")])
         lab.call("POST", "/api/cluster")
         page = visit(lab)
-        open_page(page, "/cluster")
+        open_page(page, "/updates")
         page.get_by_role("button", name="Check for updates").click()
         expect(page.locator("#updates")).to_contain_text("<b>tool")
+        expect(page.locator("[data-part=guests]")).to_have_text("guest100 restarts")
         screenshots.look(page, "cluster-updates")
         page.get_by_role("button", name="Update the cluster…").click()
         expect(page.locator("#update-verdict")).to_contain_text("OK")
@@ -37,8 +38,9 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         screenshots.look(page, "cluster-update-blocked")
         page.get_by_label("Restart if the updates need it").uncheck()
         page.locator("#update-go").click()
-        expect(page.locator("#updates")).to_contain_text("Up to date")
-        expect(page.locator("main")).to_contain_text("Last update: pve3")
+        expect(page.locator("#updates")).to_contain_text("Restart due")
+        expect(page.locator("#history")).to_contain_text("<b>tool")
+        screenshots.look(page, "updates-history")
 
         open_page(page, f"/hosts/{host['id']}")
         expect(page.locator("#updates")).to_contain_text("Due.")

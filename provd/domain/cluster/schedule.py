@@ -19,7 +19,7 @@ from provd.domain.text.wording import listed
 DAY = timedelta(days=1)
 STARTED_BY = "the schedule"
 HOW_TO_RESUME = (
-    "No scheduled update starts until you resume the schedule, on the page Cluster or with "
+    "No scheduled update starts until you resume the schedule, on the page Updates or with "
     "`provd cluster schedule resume`"
 )
 

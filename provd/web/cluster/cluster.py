@@ -6,7 +6,6 @@ from typing import Annotated, TypedDict
 from quart import Blueprint, Response, abort, g
 
 from provd.cluster.status.monitor import SnapshotView, snapshot_view
-from provd.domain.cluster.schedule import Week, Weekday
 from provd.domain.hosts import HostId, OperationId
 from provd.domain.roles import Role
 from provd.operations.create_cluster import ClusterRequest
@@ -16,15 +15,14 @@ from provd.store.cluster.departures import LockHolder
 from provd.store.database import Db
 from provd.web.cluster.connection import connection_context
 from provd.web.cluster.renewal import renewal_view
-from provd.web.cluster.schedule import schedule_status
 from provd.web.cluster.servers import servers_context
-from provd.web.cluster.updates import pending_views
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.checked_hosts import CheckedHosts, checked_hosts
 from provd.web.hosts.host_views import record_page
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import HostView, OperationView, Time, operation_view, rfc3339
 from provd.web.rendering import Pages
+from provd.web.updates.current_steps import current_steps
 
 MOST_HOSTS = 100
 """In the form that creates a cluster."""
@@ -128,10 +126,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             planned=planned_view(parts),
             created=created.name if (created := parts.cluster_access.created) and created.exists else "",
             renewal=renewal_view(parts),
-            pending=pending_views(parts),
-            schedule=schedule_status(parts),
-            schedule_weeks=list(Week),
-            schedule_weekdays=list(Weekday),
+            steps=parts.store.read_cached(current_steps),
             renewable=renewable_views(parts),
             checked=(),
             **servers_context(parts),

@@ -1,4 +1,4 @@
-"""The API of the cluster's renewal. Its page is the cluster's."""
+"""The API of the cluster's renewal. The pages Cluster and Updates use it."""
 
 from collections.abc import Sequence
 from datetime import timedelta

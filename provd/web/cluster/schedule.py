@@ -1,4 +1,4 @@
-"""The API of scheduled updates. Its page is the cluster's."""
+"""The API of scheduled updates. The page Updates uses it."""
 
 from collections.abc import Sequence
 from typing import TypedDict

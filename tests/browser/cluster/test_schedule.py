@@ -17,7 +17,7 @@ def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
         lab.do(lab.world.power_on_member, machine)
         lab.call("POST", "/api/cluster")
         page = visit(lab)
-        open_page(page, "/cluster")
+        open_page(page, "/updates")
         card = page.locator("#schedule")
         card.get_by_role("button", name="Set a schedule").click()
         page.locator("#schedule-week").select_option("last")
@@ -38,7 +38,7 @@ def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
                    VALUES (1, 'pve2', 'update', 'anna', :at, 'failed', :at)""",
                 {"at": "2026-12-20T02:00:00.000+00:00"},
             )
-        open_page(page, "/cluster")
+        open_page(page, "/updates")
         expect(card).to_contain_text("Suspended: Update 1 of pve2 failed.")
         card.get_by_role("button", name="Resume the schedule").click()
         expect(card).to_contain_text("Next run")

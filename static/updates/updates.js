@@ -1,0 +1,7 @@
+// The page Updates.
+
+import "../cluster/rollout.js";
+import "./schedule.js";
+import { wireClusterUpdates } from "../cluster/updates.js";
+
+wireClusterUpdates();
