@@ -29,6 +29,7 @@ class RestartPreviews:
     """It asks the nodes only while someone wants the plans."""
 
     plan: Callable[[HostId], Awaitable[GuestPlan | str]]
+    notify: Callable[[], None]
     _known: dict[HostId, _Preview] = field(init=False, factory=dict)
     _wanted: dict[HostId, Hashable] = field(init=False, factory=dict)
     _wake: trio.Event = field(init=False, factory=trio.Event)
@@ -62,6 +63,7 @@ class RestartPreviews:
                 plan = await self.plan(host_id)
                 seconds = RETRY_SECONDS if isinstance(plan, str) else KEEP_SECONDS
                 self._known[host_id] = _Preview(plan, situation, trio.current_time() + seconds)
+                self.notify()
 
     def _valid(self, host_id: HostId, situation: Hashable) -> _Preview | None:
         known = self._known.get(host_id)

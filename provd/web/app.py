@@ -65,6 +65,7 @@ from provd.web.service import (
 )
 from provd.web.settings import api as settings_api
 from provd.web.settings import page as settings_page
+from provd.web.updates import page as updates_page
 
 ROWS_AT_ONCE = 200
 
@@ -132,6 +133,7 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(onto.blueprint(parts, pages))
     app.register_blueprint(renewal.blueprint(parts))
     app.register_blueprint(updates.blueprint(parts))
+    app.register_blueprint(updates_page.blueprint(parts, pages))
     app.register_blueprint(move.blueprint(parts))
     app.register_blueprint(servers.blueprint(parts))
     app.register_blueprint(forecast.blueprint(parts))

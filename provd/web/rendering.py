@@ -28,6 +28,7 @@ from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now
 from provd.web.http import assets
 from provd.web.json_views import NodeHealthView, View, rfc3339
+from provd.web.line_breaks import KeepLineBreaks
 from provd.web.words import prose, source_words
 
 RECENT = 50
@@ -181,6 +182,7 @@ def environment() -> Environment:
         undefined=StrictUndefined,
         trim_blocks=True,
         lstrip_blocks=True,
+        extensions=[KeepLineBreaks],
     )
     made.filters |= {
         "iso": lambda at: rfc3339(at) if isinstance(at, datetime) else at or "",

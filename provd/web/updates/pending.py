@@ -155,11 +155,12 @@ def _doubt(node: NodeReport, at: datetime) -> Unchecked | None:
         return Unchecked(cause="Not checked yet", advice="provd checks within a few minutes.")
     if isinstance(last.updates, str):
         return Unchecked(cause="No answer", advice=UPDATES.advice, evidence=(f"{node.name}: {last.updates}",))
-    if last.updates.obstacle is not None:
+    if last.obstacle is not None:
         check = check_obstacle(node.name, last.updates)
-        return Unchecked(
-            cause=OBSTACLES[last.updates.obstacle], advice=check.advice, evidence=(check.message,)
-        )
+        found = Unchecked(cause=OBSTACLES[last.obstacle], advice=check.advice, evidence=(check.message,))
+        if last.obstacle in (Obstacle.SUBSCRIPTION, Obstacle.NO_REPOSITORY):
+            return evolve(found, label="How to change it", href="/manual/no-subscription")
+        return found
     if (ended := node.ended_support) is not None:
         return Unchecked(cause="Support has ended", advice=ended.advice, evidence=(ended.message(node.name),))
     if at - last.at > UPDATES.overdue_after:

@@ -3,10 +3,10 @@
 from datetime import timedelta
 
 from attrs import evolve
-from provd.domain.cluster.update_results import GuestResult, Interruption, UpdateResult
 
 from provd.domain.cluster.kernels import Kernel
 from provd.domain.cluster.schedule import Opening, Run, RunResult
+from provd.domain.cluster.update_results import GuestResult, Interruption, UpdateResult
 from provd.domain.cluster.updates import Package, UpdateReport, Updates
 from provd.domain.errors import Reason
 from provd.domain.health import Contact, Reading

@@ -103,7 +103,7 @@ async def test_guests_that_were_not_read_are_unknown(parts):
 
 
 async def test_a_plan_is_made_on_demand_and_holds_only_in_its_situation(nursery, mock_clock):
-    asked = []
+    asked, told = [], []
 
     async def plan(host_id):
         asked.append(host_id)
@@ -111,12 +111,12 @@ async def test_a_plan_is_made_on_demand_and_holds_only_in_its_situation(nursery,
         await trio.lowlevel.checkpoint()
         return GuestPlan()
 
-    previews = RestartPreviews(plan)
+    previews = RestartPreviews(plan, lambda: told.append(1))
     nursery.start_soon(previews.serve)
     for count, (situation, seconds) in enumerate([("a", 0), ("b", 0), ("b", KEEP_SECONDS)]):
         mock_clock.jump(seconds)
         await wait_all_tasks_blocked()
-        assert len(asked) == count
+        assert len(asked) == len(told) == count
         assert previews.want([1], situation) == {}
         await wait_all_tasks_blocked()
         assert previews.want([1], situation) == {1: GuestPlan()}
