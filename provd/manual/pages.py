@@ -12,7 +12,13 @@ from provd.domain.errors import ConfigError
 START = "README"
 DOCS = "deploy/docs"
 ATTACHED = ("deploy/examples/*", "deploy/*.png", "deploy/*.json", "deploy/*.yaml")
-MERGED: dict[str, str] = {}
+MERGED: dict[str, str] = {
+    "backups": "recovery",
+    "final-backup": "guests#guests-that-go-through-a-backup",
+    "going-home": "rescue#return-the-guests",
+    "rebuild-details": "rebuild",
+    "replace-details": "replace",
+}
 """The names of former pages, and the `page` or `page#anchor` that has their subject."""
 
 

@@ -1,4 +1,4 @@
-"""The format of a copy, which deploy/docs/backups.md describes. All functions block, in bounded memory."""
+"""The format of a copy, which deploy/docs/recovery.md describes. All functions block, in bounded memory."""
 
 import gzip
 import io

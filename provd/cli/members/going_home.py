@@ -87,7 +87,7 @@ def volumes(
     if give_up:
         confirm("provd will no longer offer the old data, and a rebuild may erase it. Continue?", yes)
         client.post(f"{path}/give-up", {"volumes": give_up})
-        click.echo("Nothing was deleted. To free the space, see `provd manual going-home`.", err=True)
+        click.echo("Nothing was deleted. To free the space, see `provd manual rescue`.", err=True)
         return
     old = client.post(f"{path}?dry_run=true", {"use_old": use_old})["volumes"]
     if use_old:

@@ -8,7 +8,7 @@ from attrs import frozen
 
 from provd.domain.cluster.cluster import Cluster
 
-WITHOUT_QDEVICE = "If a QDevice is lost too, that command gives no quorum: see `provd manual replace-details`"
+WITHOUT_QDEVICE = "If a QDevice is lost too, that command gives no quorum: see `provd manual replace`"
 """Follows the advice `pvecm expected`, because corosync always expects the votes of a QDevice."""
 
 RESET_VOTES = "corosync-cfgtool -R"

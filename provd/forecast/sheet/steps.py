@@ -103,4 +103,4 @@ def _rescue(facts: ClusterFacts) -> str:
         )
     if stuck := [one.name for one in facts.nodes if one.stops("quorum") and not one.forecast.lowers_votes]:
         text += f"Quorum ends with {listed(stuck)}: run the command that the plan names, and repeat this. "
-    return text + "If no node is left, see `provd manual replace-details`."
+    return text + "If no node is left, see `provd manual replace`."

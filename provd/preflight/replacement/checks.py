@@ -180,7 +180,7 @@ def _start_or_remove(name: str, cluster: Cluster) -> str:
     steps = (f"`{regain}` and `{one}`" for one in removals)
     return (
         f"Bring {_missing(name, cluster)} back. If that is impossible, read "
-        "`provd manual replace-details`, and switch all offline nodes off: their old systems must never "
+        "`provd manual replace`, and switch all offline nodes off: their old systems must never "
         f"start in this network again. On a surviving node, run {', then at once '.join(steps)}. "
         "HA resets it after a minute without quorum. "
         "Repeat a pair that reports no quorum or a lock, which lasts two minutes. "
