@@ -62,7 +62,8 @@ def files(
     """List, compare and download the saved files of a host.
 
     Without PATH, it lists the archives and saved settings. PATH comes from the newest archive that has it,
-    else from the newest saved settings. To get a file back:
+    else from the newest saved settings. A name such as fan.sh or '*.conf' is searched in all of them; the
+    exit code is 0 only for a whole path. To get a file back:
     provd host files pve1 /etc/hosts --download
     """
     download, diff = download or to is not None, diff or against is not None
@@ -89,7 +90,12 @@ def files(
     elif path is None and source is None:
         found, show = client.get(f"{api}/sources"), _print_sources
     else:
-        found, show = client.get(api, path=wanted, source=source, limit=1000), _print_listing
+        try:
+            found, show = client.get(api, path=wanted, source=source, limit=1000), _print_listing
+        except Failed as exc:
+            if output == "json" or not _print_matches(client, api, host, wanted, source):
+                raise
+            raise click.exceptions.Exit(exc.exit_code) from exc  # For a script, the path itself is not there.
     if output == "json":
         print_json(found)
     else:
@@ -142,6 +148,29 @@ def _print_sources(found: Json) -> None:
         click.echo(f"Warning: the archives cannot be listed: {found['error']}", err=True)
     if rows:
         click.echo("Add a path to list it, such as / or /opt.", err=True)
+
+
+def _print_matches(client: Client, api: str, host: str, name: str, source: str | None) -> bool:
+    """False: there are none."""
+    try:
+        found = client.get(f"{api}/search", name=name, source=source)
+    except Failed:  # There is no such source, or the daemon is older.
+        return False
+    rows = [
+        (one["path"], minute(one["source"]["taken_at"]), _name(one["source"])) for one in found["matches"]
+    ]
+    if not rows:
+        return False
+    print_table(("path", "last seen", "source"), rows, none="")
+    for why in found["unread"]:
+        click.echo(f"Warning: {why}", err=True)
+    if found["has_more"]:
+        click.echo("There are more. Give more of the name, or the whole path.", err=True)
+    path, _, newest = rows[0]
+    click.echo(
+        f"To get one back: provd host files {host} {shlex.quote(path)} --from {newest} --download", err=True
+    )
+    return True
 
 
 def _print_listing(found: Json) -> None:

@@ -70,9 +70,9 @@ class Archives:
         with archives.open_archives(self.path) as store:
             return [one for one in store.read(archives.everything) if one.is_of(host)]
 
-    def entries(self, archive: Archive) -> Iterator[tuple[str, Entry]]:
+    def entries(self, archive: Archive, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
         """Blocks: iterate in a worker thread. Raises `StoreError`."""
-        return trees.read(Reader(self.path, self.seal), archive.tree)
+        return trees.read(Reader(self.path, self.seal), archive.tree, seen)
 
     def taken_by(self, host: Host, operation: Operation) -> Archive | None:
         """Raises `StoreError`."""

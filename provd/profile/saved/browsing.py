@@ -1,8 +1,7 @@
 """Finds a path among the archives and snapshots of a host, and lists one level of it."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
-from fnmatch import fnmatchcase
 from typing import Literal
 
 from attrs import define, frozen
@@ -13,7 +12,6 @@ from provd.domain.hosts import Host
 from provd.domain.text.file_names import escaped
 from provd.domain.text.labels import source_label
 from provd.domain.text.untrusted_json import one_line
-from provd.domain.text.wording import listed
 from provd.profile.restore.archive import Entry
 from provd.profile.saved.reading import Saved, SavedFiles
 
@@ -49,6 +47,15 @@ class Listing:
     children: Sequence[Item]
     """Sorted by name."""
     has_more: bool
+
+
+@frozen
+class Matches:
+    paths: Mapping[str, Saved]
+    """Each with the newest version that has it."""
+    unread: Sequence[str]
+    """Why some versions may have more."""
+    has_more: bool = False
 
 
 def kind_of(saved: Saved) -> Literal["archive", "snapshot"]:
@@ -99,31 +106,45 @@ def naming_damage(saved: Saved) -> Iterator[None]:
 
 
 async def find(
-    files: SavedFiles, among: Sequence[Saved], path: str, after: str = "", limit: int = 0
+    files: SavedFiles,
+    among: Sequence[Saved],
+    path: str,
+    after: str = "",
+    limit: int = 0,
+    *,
+    hints: bool = True,
 ) -> Listing:
-    """In the first that has the path, with `limit` children after the name `after`. Raises `NotFound`."""
+    """In the first that has the path, with `limit` children after the name `after`.
+
+    Raises `NotFound`, which with `hints` lists the files of that name.
+    """
+    lacking = set[bytes]()
     for saved in among:
         with naming_damage(saved):
-            listing = await _list(files, saved, path, after, limit)
+            listing = await _list(files, saved, path, after, limit, lacking)
         if listing.item.entry or listing.children or listing.has_more or listing.item.files:
             return listing
     where = label_of(among[0]) if len(among) == 1 else "the saved files"
-    similar = listed([f"/{escaped(one)}" for one in await _named_like(files, among, path)], MOST_SIMILAR)
+    matches = await search(files, among, path, MOST_SIMILAR) if hints else Matches({}, [])
+    similar = ", ".join(f"/{escaped(one)}" for one in matches.paths) + " and more" * matches.has_more
     hint = similar and f". These have its name: {similar}"
     if not hint and path.partition("/")[0] != "etc" and "archive" not in map(kind_of, among):
         hint = ". Saved settings have the configuration. Other files are only in the archive of a rebuild"
     raise NotFound(f"/{escaped(path)} is not in {where}{hint}")
 
 
-async def _named_like(files: SavedFiles, among: Sequence[Saved], path: str) -> Sequence[str]:
-    """The owner may not know the folder. The name can be a pattern."""
-    name, found = path.rpartition("/")[2], dict[str, None]()
-    for saved in _archives_and_newest(among):
-        async for batch in files.entries(saved):
-            found |= {one: None for one, _ in batch if fnmatchcase(one.rpartition("/")[2], name)}
-            if len(found) > MOST_SIMILAR:
-                return list(found)
-    return list(found)
+async def search(files: SavedFiles, among: Sequence[Saved], path: str, limit: int) -> Matches:
+    """By the last name of the path, because the owner may not know the folder. It can be a pattern."""
+    found, unread, seen = dict[str, Saved](), list[str](), set[bytes]()
+    for saved in sorted(among, key=lambda one: one.taken_at, reverse=True):
+        try:
+            async for one in files.named(saved, path.rpartition("/")[2], seen):
+                if one not in found and len(found) == limit:
+                    return Matches(found, unread, has_more=True)
+                found.setdefault(one, saved)
+        except (StoreError, ProfileFailed) as exc:
+            unread.append(f"{label_of(saved)} could not be searched: {exc}")
+    return Matches(found, unread)
 
 
 async def other_copies(files: SavedFiles, host: Host, shown: Listing) -> list[Listing]:
@@ -146,11 +167,13 @@ def _archives_and_newest(among: Sequence[Saved]) -> Sequence[Saved]:
     return [*(one for one in among if isinstance(one, Archive)), *snapshots[:1]]
 
 
-async def _list(files: SavedFiles, saved: Saved, path: str, after: str, limit: int) -> Listing:
-    """Keeps only the names of one page in memory."""
+async def _list(
+    files: SavedFiles, saved: Saved, path: str, after: str, limit: int, lacking: set[bytes] | None = None
+) -> Listing:
+    """Keeps only the names of one page in memory. `lacking`: the lists of versions without the path."""
     item, prefix = Item(path), f"{path}/" if path else ""
     children: dict[str, Item] = {}
-    async for batch in files.entries(saved, path):
+    async for batch in files.entries(saved, path, lacking):
         for below, entry in batch:
             item.add(below, entry)
             if (name := below[len(prefix) :].partition("/")[0]) > after:

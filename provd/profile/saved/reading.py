@@ -1,6 +1,8 @@
 """Lists and downloads what provd has kept of a host. It has secrets, and its names are untrusted."""
 
+import re
 from collections.abc import Iterator
+from fnmatch import translate
 from itertools import chain, islice
 from typing import Generic, TypeVar
 
@@ -59,9 +61,20 @@ class SavedFiles:
         """Newest first. They have their own IDs."""
         return self._archives.of(host)
 
-    def entries(self, saved: Saved, folder: str = "") -> Threaded[list[tuple[str, Entry]]]:
-        """The folder and all below it, in batches and without content. An archive can have a million."""
-        return Threaded(_batches(self._below(saved, folder)))
+    def entries(
+        self, saved: Saved, folder: str = "", seen: set[bytes] | None = None
+    ) -> Threaded[list[tuple[str, Entry]]]:
+        """The folder and all below it, in batches and without content. An archive can have a million.
+
+        See `trees.read` for `seen`.
+        """
+        return Threaded(_batches(self._below(saved, folder, seen)))
+
+    def named(self, saved: Saved, name: str, seen: set[bytes]) -> Threaded[str]:
+        """The paths that end with this name, which can be a pattern."""
+        fits = re.compile(translate(name)).match
+        paths = (path for path, _ in self._below(saved, "", seen))
+        return Threaded(path for path in paths if (own := path.rpartition("/")[2]) == name or fits(own))
 
     async def entry(self, saved: Saved, path: str) -> Entry:
         """Raises `NotFound`."""
@@ -91,9 +104,13 @@ class SavedFiles:
 
         await trio.to_thread.run_sync(read)
 
-    def _below(self, saved: Saved, folder: str) -> Iterator[tuple[str, Entry]]:
+    def _below(
+        self, saved: Saved, folder: str, seen: set[bytes] | None = None
+    ) -> Iterator[tuple[str, Entry]]:
         found = (
-            self._archives.entries(saved) if isinstance(saved, Archive) else self._snapshots.entries(saved)
+            self._archives.entries(saved, seen)
+            if isinstance(saved, Archive)
+            else self._snapshots.entries(saved, seen)
         )
         for path, entry in found:
             trio.from_thread.check_cancelled()

@@ -39,11 +39,11 @@ class SnapshotFiles:
         async with self._writing:
             yield await trio.to_thread.run_sync(trees.write, Writer(self.store, self.seal), entries)
 
-    def entries(self, snapshot: Snapshot) -> Iterator[tuple[str, Entry]]:
+    def entries(self, snapshot: Snapshot, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
         """Blocks: iterate in a worker thread of Trio. Raises `StoreError` and `ProfileFailed`."""
         files = trio.from_thread.run_sync(self.store.read, lambda db: snapshots.files(db, snapshot.id))
         if isinstance(files, int):
-            yield from trees.read(Reader(self.store.path, self.seal), files)
+            yield from trees.read(Reader(self.store.path, self.seal), files, seen)
         else:
             yield from in_order(unpack(self.seal.open(*files)))
 

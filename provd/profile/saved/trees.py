@@ -30,15 +30,21 @@ def write(writer: Writer, entries: Iterable[tuple[str, Entry, Iterable[bytes]]])
     return writer.finish([writer.put(chunk) for chunk in _cut(lines)])
 
 
-def read(reader: Reader, tree: int) -> Iterator[tuple[str, Entry]]:
+def read(reader: Reader, tree: int, seen: set[bytes] | None = None) -> Iterator[tuple[str, Entry]]:
     """In the order of writing. An entry reads its content only on demand.
 
+    `seen` collects the chunks of the list, and those in it are left out. Versions share most of their list,
+    so a search through all of them costs little more than through one.
     Both raise `ContentDamaged`, `OtherSealingKey` and `StoreUnavailable`.
     """
     for chunk_id in reader.root(tree):
+        if seen is not None and chunk_id in seen:
+            continue
         for line in reader.chunk(chunk_id).splitlines():
             path, fields, size, digest, ids = json.loads(line)
             yield path, Entry(Body(size, digest, partial(_pieces, reader, ids)), **fields)
+        if seen is not None:
+            seen.add(chunk_id)
 
 
 def list_pieces(content: Iterable[bytes]) -> Iterator[bytes]:

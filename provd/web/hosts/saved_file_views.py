@@ -9,7 +9,7 @@ from provd.domain.cluster.snapshot import Archive
 from provd.domain.errors import StoreError
 from provd.domain.hosts import Host, OperationId
 from provd.domain.text.file_names import escaped, unescaped
-from provd.profile.saved.browsing import Item, find, kind_of, name_of, other_copies, sources
+from provd.profile.saved.browsing import Item, find, kind_of, name_of, other_copies, search, sources
 from provd.profile.saved.changes import changes, owner_of
 from provd.profile.saved.reading import Saved, SavedFiles
 from provd.web.json_views import Time, rfc3339
@@ -73,6 +73,22 @@ class SavedFileListing(TypedDict):
     """The path of the next page."""
 
 
+class FileMatchView(TypedDict):
+    path: str
+    source: FileSourceView
+    """The newest one that has it. Its `taken_at` is when provd last saw the file."""
+    href: str
+    """Its page."""
+
+
+class FileMatchList(TypedDict):
+    matches: Sequence[FileMatchView]
+    """By path."""
+    has_more: bool
+    unread: Sequence[str]
+    """Why some saved settings or archives could not be searched."""
+
+
 class SavedFileChanges(TypedDict):
     source: FileSourceView
     against: FileSourceView | None
@@ -123,9 +139,18 @@ def file_view(item: Item) -> SavedFileView:
 
 
 async def listing_view(
-    files: SavedFiles, host: Host, path: str, source: str | None, after: str, limit: int
+    files: SavedFiles,
+    host: Host,
+    path: str,
+    source: str | None,
+    after: str,
+    limit: int,
+    *,
+    hints: bool = True,
 ) -> SavedFileListing:
-    found = await find(files, sources(files, host, source), unescaped(path), unescaped(after), limit)
+    found = await find(
+        files, sources(files, host, source), unescaped(path), unescaped(after), limit, hints=hints
+    )
     entry, entries = file_view(found.item), [file_view(one) for one in found.children]
     following = None
     if found.has_more:
@@ -139,6 +164,23 @@ async def listing_view(
         "others": [{"source": source_view(one.saved), "entry": file_view(one.item)} for one in others],
         "next": following,
     }
+
+
+async def matches_view(
+    files: SavedFiles, host: Host, name: str, source: str | None, limit: int
+) -> FileMatchList:
+    try:
+        among, unread = sources(files, host, source), []
+    except StoreError as exc:
+        among, unread = [] if source else [*files.snapshots(host)], [str(exc)]
+    found = await search(files, among, unescaped(name), limit)
+    matches = [_match_view(host, f"/{escaped(path)}", found.paths[path]) for path in sorted(found.paths)]
+    return {"matches": matches, "has_more": found.has_more, "unread": [*unread, *found.unread]}
+
+
+def _match_view(host: Host, path: str, saved: Saved) -> FileMatchView:
+    query = urlencode({"source": name_of(saved), "path": path})
+    return {"path": path, "source": source_view(saved), "href": f"/hosts/{host.id}/files?{query}"}
 
 
 async def changes_view(

@@ -1,6 +1,7 @@
 """The API and the page for the files in the archives and snapshots of a host."""
 
 import re
+from contextlib import suppress
 from typing import Annotated
 
 from quart import Blueprint, Response, request
@@ -12,11 +13,13 @@ from provd.profile.saved.browsing import find, naming_damage, sources
 from provd.web.daemon_parts import Parts
 from provd.web.downloads import streamed
 from provd.web.hosts.saved_file_views import (
+    FileMatchList,
     FileSourceList,
     SavedFileChanges,
     SavedFileListing,
     changes_view,
     listing_view,
+    matches_view,
     sources_view,
 )
 from provd.web.http.endpoints import ROWS, Limit, Media, endpoint
@@ -55,6 +58,18 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     ) -> SavedFileListing:
         """Show a saved file, or list one level of a saved folder."""
         return await listing_view(files, parts.fleet.host(host_id), path, source, after, limit)
+
+    @routes.get("/api/hosts/<id:host_id>/files/search")
+    @endpoint
+    async def search_saved_files(
+        host_id: HostId,
+        *,
+        name: Annotated[str, "Such as `fan.sh` or `*.conf`. Of a path, only the last name counts."],
+        source: Annotated[str | None, "Such as `snapshot-12`, `snapshot` or `archive`. Default: all."] = None,
+        limit: Limit = ROWS,
+    ) -> FileMatchList:
+        """Find files by their name in all saved settings and archives, also those that were deleted since."""
+        return await matches_view(files, parts.fleet.host(host_id), name, source, limit)
 
     @routes.get("/api/hosts/<id:host_id>/files/changes")
     @endpoint
@@ -104,16 +119,22 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         path, source, after, against = (
             request.args.get(name) or None for name in ("path", "source", "after", "against")
         )
-        listing, changes, error = None, None, ""
+        listing, changes, found, error = None, None, None, ""
         try:
             if path or source:
-                listing = await listing_view(files, host, path or "/", source, after or "", PAGE_ROWS)
+                listing = await listing_view(
+                    files, host, path or "/", source, after or "", PAGE_ROWS, hints=False
+                )
             if path and listing and listing["entry"]["type"] != "folder":
                 changes = await changes_view(files, host, path, source and listing["source"]["name"], against)
         except (NotFound, StoreError) as exc:
             error = str(exc)
+        if path and listing is None:
+            with suppress(NotFound):  # The error says that there is no such source.
+                found = await matches_view(files, host, path, source, PAGE_ROWS)
+                error = "" if found["matches"] else error
         kept = sources_view(files, host)
         shown = {"path": path or "", "chosen": source, "listing": listing, "changes": changes, "error": error}
-        return page.draw(host=host, kept=kept, **shown)
+        return page.draw(host=host, kept=kept, found=found, **shown)
 
     return routes

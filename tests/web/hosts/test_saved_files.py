@@ -1,6 +1,7 @@
 """Listing, comparing and downloading saved files: the API, the page and the command."""
 
 import io
+import shlex
 import sqlite3
 import tarfile
 from contextlib import closing
@@ -19,6 +20,7 @@ from provd.domain.lifecycle import State
 from provd.domain.roles import Role
 from provd.profile.restore.archive import Entry, encode
 from provd.profile.saved import changes, reading
+from provd.store.content import Reader
 from provd.store.database import timestamp
 from provd.web.http import server
 from provd.web.http.request_security import class_of
@@ -174,7 +176,7 @@ async def test_damage_is_an_error_before_the_download(parts, host, damage, why):
 
 async def test_only_admins_get_the_files_and_never_compressed(parts, host):
     rules = [one.rule for one in app_of(parts).url_map.iter_rules() if one.endpoint.startswith("saved_files")]
-    assert [class_of(rule).read for rule in rules] == [Role.ADMIN] * 5
+    assert [class_of(rule).read for rule in rules] == [Role.ADMIN] * 6
     response = await get(parts, "/hosts/1/files?path=/etc/hosts", **{"Accept-Encoding": "gzip"})
     assert not response.content_encoding
 
@@ -241,6 +243,58 @@ async def test_a_download_that_breaks_off_leaves_no_file(command, tmp_path, monk
     assert ended.exit_code != 0
     assert "incomplete" in ended.output
     assert list((tmp_path / "here").iterdir()) == []
+
+
+async def matches(parts, name, **query):
+    found = await view(parts, "/search", name=name, **query)
+    return {one["path"]: one["source"]["name"] for one in found["matches"]}
+
+
+async def test_a_deleted_file_is_found_in_the_last_version_that_has_it(parts, host, command, tmp_path):
+    await add_archive(parts, host, {"usr/local/bin/fan.sh": Entry.of("oldest"), "z[1]/a[1]": Entry()})
+    for text in ("old", "last"):
+        await add_snapshot(parts, host, {"usr/local/bin/fan.sh": Entry.of(text)})
+    await add_snapshot(parts, host, {"etc/hosts": Entry()})
+    for name in ("fan.sh", "/wrong/fan.sh", "f*.sh"):
+        assert await matches(parts, name) == {"/usr/local/bin/fan.sh": "snapshot-5"}
+    assert await matches(parts, "fan.sh", source="archive") == {"/usr/local/bin/fan.sh": "archive-2"}
+    assert await matches(parts, "a[1]") == {"/z[1]/a[1]": "archive-2"}
+    assert await matches(parts, "[z-a") == {}
+    assert (await view(parts, "/search", name="*", limit=2))["has_more"]
+    assert "/usr/local/bin/fan.sh" in (await view(parts, status=404, path="fan.sh"))["detail"]
+
+    page = Page(await html(parts, "/hosts/1/files?path=fan.sh"))
+    assert ("in saved settings 5" in page.text, "is not in" in page.text) == (True, False)
+    [link] = [one for one in page.all("href") if "bin%2Ffan.sh" in one]
+    assert "+last" in Page(await html(parts, link)).text
+
+    ended = await command("fan.sh")
+    assert (ended.exit_code, "Error" in ended.output) == (1, False)
+    await command(*shlex.split(ended.output.partition("provd host files pve1")[2]))
+    assert (tmp_path / "here/fan.sh").read_text() == "last"
+    assert (await command("fan.sh", "-o", "json")).exit_code == 1
+
+
+async def test_a_search_names_what_it_could_not_read(parts, host, command):
+    with closing(sqlite3.connect(parts.old_system.archives.path, isolation_level=None)) as db:
+        db.execute("DELETE FROM chunks")
+    page = Page(await html(parts, "/hosts/1/files?path=hosts"))
+    for text in (page.text, (await command("hosts")).output):
+        assert "archive-1 could not be searched" in text
+        assert "/etc/hosts" in text
+    parts.old_system.archives.path.write_bytes(b"damaged" * 1000)
+    found = await view(parts, "/search", name="hosts")
+    assert (len(found["matches"]), len(found["unread"])) == (1, 1)
+
+
+async def test_a_search_reads_once_what_versions_share(parts, host, monkeypatch):
+    shared = {f"etc/many/{number}": Entry() for number in range(1000)}
+    for number in range(3):
+        await add_snapshot(parts, host, shared | {f"etc/many/500-{number}": Entry()})
+    reads, chunk = [], Reader.chunk
+    monkeypatch.setattr(Reader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
+    assert await matches(parts, "500-0") == {"/etc/many/500-0": "snapshot-4"}
+    assert len(reads) == len(set(reads)) > 5
 
 
 async def test_a_search_stays_in_the_chosen_source(parts, host):
