@@ -65,6 +65,7 @@ SOURCES = {
     "cluster disconnect": "onboarding.connect:disconnect",
     "cluster import": "onboarding.connect:import_members",
     "cluster updates": "members.updates:updates",
+    "cluster history": "members.update_history:history",
     "cluster update": "members.updates:update_cluster",
     "cluster restart": "members.updates:restart_cluster",
     "cluster servers": "members.servers:servers",

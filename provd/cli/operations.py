@@ -5,6 +5,7 @@ import click
 from provd.cli.client import Client, Json
 from provd.cli.errors import EXIT_INTERRUPTED, Failed
 from provd.cli.follow import check_outcome, follow, log_after, print_lines
+from provd.cli.members.update_history import print_update_result
 from provd.cli.onboarding.selftest import print_result
 from provd.cli.output import (
     confirm,
@@ -95,6 +96,7 @@ def show(client: Client, operation: str, output: str) -> None:
         click.echo(f"  {step['place']:<8} {step['title']}")
     for guest in progress.get("guests", ()):  # An older daemon sends none.
         click.echo(f"    {guest_progress(guest)}")
+    print_update_result(client, found)
     if found["kind"] == "selftest":
         print_result(client.get(f"/api/selftests/{found['id']}"))
 
@@ -184,6 +186,7 @@ def finish(client: Client, started: Json, waits: bool, output: str) -> None:
     if output == "json":
         print_json(started)
     if waits:
+        print_update_result(client, started, err=True)
         check_outcome(started)
         click.echo(f"Done: {title}", err=True)
         if started["detail"]:

@@ -31,6 +31,7 @@ from provd.domain.text.secrets import Secret
 from provd.notifications import apprise_client, webhook
 from provd.notifications.messages import TEST, News, message_of, news_of
 from provd.notifications.outbox import OLDEST, Batch, Outbox, Standing, identity
+from provd.notifications.update_results import with_result
 from provd.store import activity, notifications, operations
 from provd.store.background import keep_running
 from provd.store.change_signal import ChangeSignal
@@ -208,7 +209,10 @@ class Notifier:
         """Raises `NotificationFailed`."""
         url = self._dashboard_url
         news = self._fleet.store.read(
-            lambda db: [news_of(line, operation_of(db, line.operation_id), url) for line in batch.lines]
+            lambda db: [
+                with_result(db, news_of(line, operation_of(db, line.operation_id), url))
+                for line in batch.lines
+            ]
         )
         with deadline():
             if target.key is None:

@@ -14,6 +14,7 @@ from attrs import evolve, frozen
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster.schedule import (
     HOW_TO_RESUME,
+    NOT_STARTED,
     STARTED_BY,
     Opening,
     Run,
@@ -44,7 +45,6 @@ from provd.updates.pending import PendingUpdates
 
 LOOK_SECONDS = 60.0
 """The longest sleep, because the clock can be set meanwhile."""
-_NOT_STARTED = "the scheduled update did not start"
 
 SCHEDULE = Duty(
     name="schedule",
@@ -167,7 +167,7 @@ class UpdateScheduler:
         if doubt := _unknown_zone(schedule) or await self.renewer.clock_doubt():
             doubted = evolve(opening, name=f"{opening.name} in doubt")
             if doubted.name not in self.fleet.store.read(stored.used):
-                await self._record(schedule, doubted, RunResult.NOT_STARTED, f"{_NOT_STARTED}: {doubt}")
+                await self._record(schedule, doubted, RunResult.NOT_STARTED, f"{NOT_STARTED}: {doubt}")
             await trio.sleep(LOOK_SECONDS)
         elif opening.opens_at <= self.clock() < opening.closes_at:  # The clock may just have been set.
             await self._use(schedule, opening)
@@ -182,7 +182,7 @@ class UpdateScheduler:
         except ProvdError as exc:
             advice = [one.advice for one in exc.checks] if isinstance(exc, BlockedByChecks) else []
             why = " ".join([str(exc), *advice]).rstrip(". ")
-            result, message = RunResult.NOT_STARTED, f"{_NOT_STARTED}: {why}"
+            result, message = RunResult.NOT_STARTED, f"{NOT_STARTED}: {why}"
         await self._record(schedule, opening, result, message)
 
     async def _record(self, schedule: Schedule, opening: Opening, result: RunResult, message: str) -> None:

@@ -3,6 +3,8 @@
 PROVD_ROOT is a prefix for paths, so that tests can run them in a directory. On a real node it is empty.
 """
 
+from importlib.resources import files
+
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.roles import FUNCTIONS
 from provd.profile.restore.kernel.drivers import LOADER
@@ -27,6 +29,8 @@ done
 planned() { apt-get ${PROVD_PINS:+-o "Dir::Etc::PreferencesParts=$PROVD_PINS"} "$@"; }
 digest() { grep -E '^(Inst|Remv) ' | cut -d ' ' -f 1-4 | sort | cksum | tr ' ' -; }
 """
+
+LIST_INSTALLED = files(__package__).joinpath("result/installed.sh").read_text()
 
 # Each line begins with the name of a fact. The last one proves that nothing is missing.
 _READ = """\
@@ -68,7 +72,7 @@ echo end
 
 # The lock is held until the status is written. apt does not inherit it, because daemons would keep it.
 _INSTALL = f"""\
-{HEAD}d="$1"
+{HEAD}{LIST_INSTALLED}d="$1"
 export DEBIAN_FRONTEND=noninteractive UCF_FORCE_CONFFOLD=1 APT_LISTCHANGES_FRONTEND=none NEEDRESTART_MODE=l
 install() {{
     apt-get -qq -o DPkg::Lock::Timeout={LOCK_SECONDS} check || return
@@ -80,6 +84,7 @@ install() {{
 }}
 install "$2" "$3" 9>&-
 status=$?
+list_installed >"$d/installed" 2>/dev/null
 echo
 echo "$status" >"$d/status"
 """
@@ -145,17 +150,17 @@ def start_command(run: str, digest: str, *, needs_restart: bool, limited: bool =
 
 def detach_command(run: str, job: str, *words: str, limited: bool = False) -> str:
     """Begin the script `job`, unless `run` has begun. Its first argument is the directory for `status`."""
-    return shell(_head(limited) + _START, _directory(run), job, *words)
+    return shell(_head(limited) + _START, directory_of(run), job, *words)
 
 
 def log_command(run: str, after: int, *, wait: bool = True) -> str:
     """Print the state of `run`, and its next complete lines."""
-    return shell(HEAD + _LOG, _directory(run), str(after), "25" if wait else "0")
+    return shell(HEAD + _LOG, directory_of(run), str(after), "25" if wait else "0")
 
 
 def summary_command(run: str) -> str:
     """Print the errors of `run`, and the configuration files that dpkg has kept."""
-    return shell(HEAD + _SUMMARY, _directory(run))
+    return shell(HEAD + _SUMMARY, directory_of(run))
 
 
 def idle_command() -> str:
@@ -172,5 +177,5 @@ def _head(limited: bool) -> str:
     return f'{HEAD}export PROVD_PINS="$r{PINS}"\n' if limited else HEAD
 
 
-def _directory(run: str) -> str:
+def directory_of(run: str) -> str:
     return f"provd-update-{run}"

@@ -25,6 +25,7 @@ from provd.store.host_changes import Fleet
 from provd.updates import commands, download
 from provd.updates.failed_kernels import check_kernel
 from provd.updates.replies import parse_updates
+from provd.updates.result.late import complete_results
 
 READ_SECONDS = 240.0
 """apt needs two minutes to give up a repository that does not answer."""
@@ -97,6 +98,7 @@ class PendingUpdates:
             try:
                 async with self.admin.open_node(host.hostname) as session:
                     found = parse_updates(await session.run(commands.read_command(refresh=refresh)))
+                    await complete_results(self.fleet.store, host.id, session.run)
             except (ClusterFailed, SshFailed) as exc:
                 found = str(exc)
         last, kept = self.last(host), found

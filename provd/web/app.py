@@ -14,7 +14,16 @@ from provd.domain.errors import NotFound
 from provd.store import activity
 from provd.store.database import Db
 from provd.web import image_downloads, images, navigation
-from provd.web.cluster import cluster, connection, forecast, renewal, schedule, servers, updates
+from provd.web.cluster import (
+    cluster,
+    connection,
+    forecast,
+    renewal,
+    schedule,
+    servers,
+    update_history,
+    updates,
+)
 from provd.web.daemon_parts import Parts
 from provd.web.hosts import (
     all_hosts,
@@ -133,6 +142,7 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(onto.blueprint(parts, pages))
     app.register_blueprint(renewal.blueprint(parts))
     app.register_blueprint(updates.blueprint(parts))
+    app.register_blueprint(update_history.blueprint(parts))
     app.register_blueprint(updates_page.blueprint(parts, pages))
     app.register_blueprint(move.blueprint(parts))
     app.register_blueprint(servers.blueprint(parts))

@@ -8,11 +8,14 @@ from nodes.node import needs_nodes, new_node
 from nodes.owner import CHANGES
 from nodes.software import NO_SUBSCRIPTION
 from nodes.stand_ins import KERNEL, NEWER_KERNEL, NEWER_RELEASE, RELEASE
+from provd.domain.cluster.update_looks import with_packages
+from provd.domain.cluster.update_results import UpdateResult
 from provd.domain.cluster.updates import Package
 from provd.updates import commands
 from provd.updates.checks import check_updates
 from provd.updates.kernels.pins import advise
 from provd.updates.replies import parse_log, parse_updates
+from provd.updates.result.look import look
 from timeouts import TIMEOUT
 
 pytestmark = needs_nodes
@@ -47,6 +50,10 @@ async def install(node, found):
     return log.state, (await node.run(commands.summary_command("1"))).stdout
 
 
+async def changes(node, first, **how):
+    return with_packages(UpdateResult(), first, await look(node.run, "1", **how))
+
+
 async def test_an_update_respects_holds_pins_and_settings_and_builds_drivers(node):
     scripts = [CHANGES[name].script for name in ("held-package", "pinned-version", "driver-from-source")]
     customize(node, *scripts, "get ncdu=1.0; echo color >>/etc/ncdu.conf")
@@ -56,7 +63,15 @@ async def test_an_update_respects_holds_pins_and_settings_and_builds_drivers(nod
     }
     assert (found.held_back, found.restart_due, blockers(found)) == (1, "", {})
 
+    node.sh("touch /etc/earlier.conf.dpkg-dist")
+    first = await look(node.run, "1")
     assert await install(node, found) == ("0", "Configuration file '/etc/ncdu.conf'\n")
+    result = await changes(node, first)
+    assert (set(result.packages), result.kept_files, result.unfinished) == (
+        set(found.packages),
+        ("/etc/ncdu.conf",),
+        (),
+    )
     assert node.sh("htop; iperf3; ncdu; tail -n 1 /etc/ncdu.conf").split() == ["1.0", "1.0", "1.1", "color"]
     assert "installed" in node.sh(f"dkms status r8168 -k {NEWER_KERNEL}")
     found = await read(node)
@@ -69,11 +84,19 @@ async def test_an_update_respects_holds_pins_and_settings_and_builds_drivers(nod
     node.sh(advise(pin, {}).split("`")[1])
     assert (await read(node)).pin.missing_drivers == ()
 
+    node.sh("dpkg --remove ncdu")
+    assert Package("ncdu", "1.0", "") in (await changes(node, first)).packages
+    assert await changes(node, first, after_apt=True) == result
+
 
 async def test_a_failing_postinst_fails_the_update_and_blocks_the_next(node):
     customize(node, "get flaky=1.0")
+    first = await look(node.run, "1")
     status, summary = await install(node, await read(node))
     assert status == "100"
+    result = await changes(node, first)
+    assert Package("pve-manager", RELEASE, NEWER_RELEASE) in result.packages
+    assert result.unfinished == ("flaky",)
     assert "error processing package flaky" in summary
     assert "dpkg has not finished flaky" in blockers(await read(node))["packages"]
 

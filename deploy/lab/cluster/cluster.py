@@ -30,6 +30,7 @@ from deploy.lab.cluster.machine import Machine, install_pve_tools
 from deploy.lab.cluster.membership import corosync_conf
 from deploy.lab.cluster.network import management_address
 from deploy.lab.cluster.state import ClusterNode, ClusterState
+from deploy.lab.cluster.tasks import log_migrations
 
 
 class Cluster:
@@ -130,6 +131,7 @@ class Cluster:
             self._write_files(state)
             servers.write_files(self.directory, state)
             _move_guests(self.pve / "nodes", written, state)
+            log_migrations(written, state)
             now = time.time()
             history.record(self._log, history.moment_of(written, now), history.moment_of(state, now))
             replace_file(self.document, state.dump(), 0o600)

@@ -27,6 +27,7 @@ from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.replication import job_row
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest
+from deploy.lab.cluster.tasks import log_guest_task
 
 
 def qm(machine: Machine, words: list[str]) -> int:
@@ -231,12 +232,14 @@ def _change(machine: Machine, node: str, kind: str, words: list[str]) -> None:
                 guest.status = "running"
                 guest.config, guest.pending = guest.config | guest.pending, {}
                 state.starts.append(guest.vmid)
+                log_guest_task(state, guest, verb)
             case "shutdown":
                 assert "--forceStop" not in rest, "provd never stops a guest hard"
                 assert not is_managed or rest, "HA stops a guest hard after a while"
                 if not guest.shuts_down:
                     raise Refused("VM quit/powerdown failed - got timeout")
                 guest.status = "stopped"
+                log_guest_task(state, guest, verb)
             case "migrate":
                 failure = _migrate(state, guest, rest[0], split(rest)[1])
             case _:

@@ -2,9 +2,12 @@
 
 import os
 import re
+import time
 from pathlib import Path
 
 from attrs import frozen
+
+from deploy.lab.cluster.state import ClusterState, Guest
 
 SHAPE = re.compile(
     r"UPID:(?P<node>[^:/]+):(?P<pid>[0-9A-F]{8}):(?P<pstart>[0-9A-F]{8,9}):(?P<starttime>[0-9A-F]{8})"
@@ -39,6 +42,28 @@ class Upid:
     def file(self, root: Path) -> Path:
         """In one of sixteen directories, by the last digit of the start time."""
         return root / "var/log/pve/tasks" / f"{self.starttime & 15:X}" / str(self)
+
+
+def log_guest_task(state: ClusterState, guest: Guest, verb: str) -> None:
+    """Add a task that has succeeded to the index of the guest's node. The caller holds the cluster's lock."""
+    node = state.nodes.get(guest.node)
+    if node is None or node.root is None or not Path(node.root, "var/log/pve/tasks").is_dir():
+        return
+    prefix, now = "vz" if guest.type == "lxc" else "q" if verb == "migrate" else "qm", int(time.time())
+    with Path(node.root, "var/log/pve/tasks/index").open("a") as index:
+        upid = Upid(
+            node=guest.node, pid=index.tell(), pstart=0, starttime=now, type=prefix + verb, id=str(guest.vmid)
+        )
+        index.write(f"{upid} {now:08X} OK\n")
+
+
+def log_migrations(before: ClusterState, after: ClusterState) -> None:
+    """Also those of HA. A guest that leaves an offline node is recovered, which is no task there."""
+    places = {one.vmid: one.node for one in after.guests}
+    for guest in before.guests:
+        source = after.nodes.get(guest.node)
+        if source is not None and source.online and places.get(guest.vmid, guest.node) != guest.node:
+            log_guest_task(after, guest, "migrate")
 
 
 def process_start(pid: int) -> int:

@@ -14,6 +14,8 @@ from deploy.lab.machine import kernels
 from deploy.lab.machine.root_directory import write_file
 
 OFFER = "var/lib/apt/offer"
+OTHERS = "var/lib/dpkg/others"
+"""A file with the version of each package that is no kernel, and that `cluster/versions.py` does not know."""
 FIRST_KERNEL, NEW_KERNEL = kernels.FIRST_KERNEL, kernels.NEW_KERNEL
 
 Change = tuple[str, str, str]
@@ -25,6 +27,16 @@ KERNEL: Sequence[Change] = (
     ("proxmox-kernel-6.17", "6.17.2-1", "6.17.4-2"),
 )
 
+LIST_VERSIONS = f"""\
+list_versions() {{
+    cd "$PROVD_ROOT" && {{
+        awk '$1 == "Package:" {{ name = $2 }} $1 == "Version:" {{ print name, $2 }}' {STATUS}
+        ls boot | sed -n 's/^vmlinuz-\\(.*\\)-pve$/proxmox-kernel-\\1-pve-signed \\1/p'
+        grep -r . {OTHERS} | sed 's|.*/||; s/:/ /'
+    }} 2>/dev/null | awk '!seen[$1]++ {{ print "package installed", $1, "all", $2 }}'
+}}
+"""
+
 # Debian has all packages except those that begin with no-such-. While the file `hold` exists, dpkg runs.
 APT_GET = f"""\
 {kernels.INSTALL_KERNEL}offer="$PROVD_ROOT/{OFFER}"
@@ -33,7 +45,7 @@ plan() {{
     set -- $(for verb in Inst Remv; do cat "$offer/plan" 2>/dev/null | grep -c "^$verb"; done)
     echo "$1 upgraded, 0 newly installed, $2 to remove and 0 not upgraded."
 }}
-status="$PROVD_ROOT/{STATUS}" repository="$PROVD_ROOT/{REPOSITORY}"
+status="$PROVD_ROOT/{STATUS}" repository="$PROVD_ROOT/{REPOSITORY}" others="$PROVD_ROOT/{OTHERS}"
 fetch() {{
     mkdir -p "$offer" "$PROVD_ROOT/boot" "$PROVD_ROOT/var/cache/apt/archives" && echo 0 >"$offer/pace"
     echo "After this operation, 1 MB of additional disk space will be used." >"$offer/sizes"
@@ -79,6 +91,11 @@ case " $* " in
             esac
             new="${{rest#*(}}" paragraph="/^Package: $name\\$/,/^\\$/"
             [ ! -e "$status" ] || sed -i "$paragraph s/^Version: .*/Version: ${{new%% *}}/" "$status"
+            case "$verb $name" in
+                Remv*) rm -f "$others/$name";;
+                *-kernel-*-pve) ;;
+                *) mkdir -p "$others" && echo "${{new%% *}}" >"$others/$name";;
+            esac
             echo "Setting up $name ..."
         done <"$offer/plan"
         rm "$offer/plan" "$offer/sizes"
@@ -98,6 +115,8 @@ def offer_updates(root: Path, changes: Sequence[Change], *, growth: str = "574 M
     shutil.rmtree(root / OFFER, ignore_errors=True)
     for directory in ("boot", "var/cache/apt/archives"):
         (root / directory).mkdir(parents=True, exist_ok=True)
+    for name, old, _ in changes:
+        write_file(root / OTHERS / name, f"{old}\n")
     write_file(root / OFFER / "plan", "".join(map(_plan_line, changes)))
     write_file(root / OFFER / "pace", f"{pace}\n")
     write_file(

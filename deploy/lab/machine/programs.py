@@ -8,7 +8,7 @@ from shlex import quote
 
 from deploy.lab.cluster import switch
 from deploy.lab.machine import clients, kernels
-from deploy.lab.machine.packages import APT_GET
+from deploy.lab.machine.packages import APT_GET, LIST_VERSIONS
 from deploy.lab.machine.root_directory import write_file
 
 LOG = "var/log/programs.log"
@@ -45,8 +45,9 @@ case "$*" in
     "-nv -o SOURCE /") on_zfs && echo rpool/ROOT/pve-1 || echo /dev/mapper/pve-root;;
 esac
 """
-_DPKG_QUERY = """\
-case "$*" in
+_DPKG_QUERY = f"""\
+{LIST_VERSIONS}case "$*" in
+    *"-f package "*) list_versions; exit;;
     *Conffiles*) exit;;
     *Abbrev*) ls "$PROVD_ROOT/boot" | sed -n 's/^vmlinuz-\\(.*\\)/ii  proxmox-kernel-\\1-signed/p'; exit;;
     *Package*) cd "$PROVD_ROOT/var/lib/dpkg/info" && ls | sed 's/\\.list$//'; exit;;

@@ -115,7 +115,7 @@ CLUSTER_JOBS = {
     "Look": ("status", "check", "servers"),
     "Set up": ("connect", "import"),
     "Install": ("create", "rebuild"),
-    "Update": ("updates", "update", "restart", "rollout", "schedule"),
+    "Update": ("updates", "update", "restart", "rollout", "schedule", "history"),
     "Administer": ("forget", "disconnect"),
 }
 

@@ -17,6 +17,7 @@ from provd.domain.operations import Operation, Outcome
 from provd.domain.text.wording import listed
 
 DAY = timedelta(days=1)
+NOT_STARTED = "the scheduled update did not start"
 STARTED_BY = "the schedule"
 HOW_TO_RESUME = (
     "No scheduled update starts until you resume the schedule, on the page Updates or with "

@@ -11,7 +11,16 @@ from provd.operations.steps.context import Services
 from provd.operations.steps.farewell import move
 from provd.operations.steps.sit_out import bring_back
 from provd.operations.steps.step import Situation, Step
-from provd.operations.steps.update import fencing, old_kernels, packages, reboot, restart, shutdown, verify
+from provd.operations.steps.update import (
+    fencing,
+    old_kernels,
+    packages,
+    reboot,
+    restart,
+    result,
+    shutdown,
+    verify,
+)
 from provd.store.cluster import departures, safeguards, updates
 from provd.store.host_changes import Change
 
@@ -86,6 +95,7 @@ _RESTARTING = (
             _if_owed(guests.RETURN_GUESTS),
             _if_owed(ceph.WAIT_FOR_CEPH),
             old_kernels.REMOVE_KERNELS,
+            result.RECORD_RESULT,
         ],
     ),
 )
@@ -99,6 +109,7 @@ UPDATE = Definition(
                 absence.WAIT_FOR_TURN,
                 packages.CHECK_UPDATES,
                 packages.DOWNLOAD_UPDATES,
+                result.NOTE_STATE,
                 restart.EXPECT_RESTART,
                 *_EMPTYING,
                 packages.INSTALL_UPDATES,
@@ -116,7 +127,7 @@ RESTART = Definition(
         Phase(
             "check",
             "Take the guests off the node",
-            [absence.WAIT_FOR_TURN, restart.CHECK_RESTART, *_EMPTYING],
+            [absence.WAIT_FOR_TURN, result.NOTE_STATE, restart.CHECK_RESTART, *_EMPTYING],
         ),
         *_RESTARTING,
     ],

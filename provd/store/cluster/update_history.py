@@ -11,7 +11,7 @@ from datetime import datetime
 
 from attrs import Factory, evolve, frozen
 
-from provd.domain.cluster.schedule import STARTED_BY, RunResult
+from provd.domain.cluster.schedule import NOT_STARTED, STARTED_BY, RunResult
 from provd.domain.cluster.update_results import Attempt, History, RunState, UpdateRun
 from provd.domain.hosts import OperationId
 from provd.domain.operations import Kind, Outcome
@@ -98,7 +98,7 @@ def _window(row: sqlite3.Row) -> UpdateRun:
         is_scheduled=True,
         started_at=moment(row["started_at"]),
         ended_at=moment(row["started_at"]),
-        reason=row["message"].removeprefix("the scheduled update did not start: "),
+        reason=row["message"].removeprefix(f"{NOT_STARTED}: "),
     )
 
 

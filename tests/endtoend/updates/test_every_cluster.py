@@ -9,7 +9,7 @@ from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import until
 from endtoend.command import provd
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, dry_run, moments, run, running, with_gpu
-from endtoend.updates.test_update import UPDATE, blockers, places, returned
+from endtoend.updates.test_update import UPDATE, blockers, places, result_of, returned
 from provd.domain.activity import Event
 
 
@@ -40,6 +40,13 @@ async def test_exactly_the_guests_that_ran_start_again_in_their_order(tmp_path):
         assert [vmid for vmid in state.starts if vmid != 104] == [101, 100]
         assert {one.state for one in state.ha_resources} == {"started"}
         assert running_kernel(machine.root) == NEW_KERNEL
+        guests = (await result_of(world, over))["guests"]
+        assert [(one["vmid"], one["interruption"], one["off_seconds"] is not None) for one in guests] == [
+            (100, "off", True),
+            (101, "off", True),
+            (104, "restarted", False),
+            (103, "migrated", False),
+        ]
         first = next(line.split()[0] for line in said if line.startswith(("migrating", "Unpacking")))
         assert first == "migrating", "guests migrate from old packages to new ones"
         assert never_below_quorum(world)
@@ -68,6 +75,7 @@ async def test_a_guest_that_does_not_start_is_no_success(tmp_path):
             state.guests += [with_gpu(100, "pve3"), with_gpu(101, "pve3", starts_on=["pve1"])]
         over = await run(world, f"/api/hosts/{host['id']}/restart", SHUT_DOWN, outcome="failed")
         assert "guest 101 did not start" in over["cause"]
+        assert "101 guest101 was not back at the end" in (await result_of(world, over))["summary"]
 
         # The owner has shut 100 down since, and has given 101 its device back.
         with world.cluster.edit() as state:

@@ -6,7 +6,15 @@ import trio
 
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine import packages
-from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, OFFER, TOOLS, offer_updates, running_kernel
+from deploy.lab.machine.packages import (
+    FIRST_KERNEL,
+    KERNEL,
+    NEW_KERNEL,
+    OFFER,
+    TOOLS,
+    offer_updates,
+    running_kernel,
+)
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import RENEWAL, until
 from endtoend.forked import start_provd
@@ -27,6 +35,10 @@ def calls(machine, word):
 
 async def blockers(world, path, body=None):
     return [check["name"] for check in (await world.call("POST", path, body or {}, expect=409))["checks"]]
+
+
+async def result_of(world, operation):
+    return await world.call("GET", f"/api/operations/{operation['id']}/result")
 
 
 async def operation_of(world, host):
@@ -68,10 +80,20 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
         await world.call("POST", f"/api/operations/{second['id']}/cancel")
         assert (await until(world, "paused"))["paused"] == "the update of pve3 was cancelled"
         assert (three.root / "run/dpkg-runs").exists()
+        assert (await result_of(world, second))["partial"]
         await world.call("POST", f"{RENEWAL}/resume")
         await world.reported(await operation_of(world, hosts[1]), Event.OPERATION_WAITS, "apt is busy")
         (three.root / OFFER / "hold").unlink()
         assert [one["state"] for one in (await until(world, "ended_at"))["hosts"]] == ["done", "done"]
+
+        [run] = (await world.call("GET", "/api/cluster/updates/history"))["runs"]
+        assert [one["summary"] for one in run["attempts"]] == [
+            f"3 packages updated, 1 installed; restarted, kernel {FIRST_KERNEL} → {NEW_KERNEL}; "
+            "2 guests migrated live",
+            "cancelled; 2 packages updated; no restart; no guest interrupted",
+            "no package changed; no restart; no guest interrupted",
+        ]
+        assert (run["state"], world.rows("SELECT count(looks) FROM update_results")) == ("done", [(0,)])
 
         said = await world.messages(first)
         assert [line for line in said if line.startswith("Setting up")] == [
@@ -117,6 +139,8 @@ async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path, monkey
         assert [one["state"] for one in paused["hosts"]] == ["failed", "waiting"]
         failed = await world.operation({"id": paused["hosts"][0]["operation_id"]})
         assert "pve2 did not come back" in failed["cause"]
+        result = await result_of(world, failed)
+        assert (result["packages"], result["restarted"], result["partial"]) == ([], None, True)
         assert ("end_maintenance",) in world.rows("SELECT step FROM leftovers")
         assert not calls(three, "--force-confold")
 
@@ -125,6 +149,7 @@ async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path, monkey
         await world.call("POST", f"{RENEWAL}/resume")
         await until(world, "ended_at")
         await returned(world, {100: "pve2", 101: "pve2"})
+        assert (await result_of(world, failed))["new_kernel"] == NEW_KERNEL
         assert never_below_quorum(world)
 
 

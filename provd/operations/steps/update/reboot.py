@@ -15,7 +15,7 @@ from provd.domain.text.wording import duration
 from provd.operations.steps import absence
 from provd.operations.steps.context import Context, restart_of
 from provd.operations.steps.step import Step, Undo
-from provd.operations.steps.update import packages, shutdown, verify
+from provd.operations.steps.update import packages, result, shutdown, verify
 from provd.store import activity
 from provd.store.cluster import updates
 from provd.store.host_changes import Change
@@ -46,6 +46,7 @@ async def _restart(context: Context) -> None:
             return
         if progress.boot_id != before.boot_id or progress.has_begun:
             return
+    await result.record_so_far(context)
     running = before or await verify.what_works(context, with_guests=False)
 
     def begin(change: Change) -> None:

@@ -1,0 +1,69 @@
+"""Shows what updates and restarts have changed."""
+
+import click
+
+from provd.cli.client import Client, Json
+from provd.cli.errors import Failed
+from provd.cli.output import minute, output_option, print_json, print_table
+
+
+@click.command()
+@click.option("--package", default="", metavar="TEXT", help="Only packages with this text in their name.")
+@click.option("--limit", type=click.IntRange(1, 1000), default=20, help="Show so many runs. Default: 20.")
+@output_option
+@click.pass_obj
+def history(client: Client, package: str, limit: int, output: str) -> None:
+    """List past updates, and what they changed.
+
+    Restarts, failed runs and skipped runs are listed too. `provd operation show` has the versions.
+    """
+    found = client.get("/api/cluster/updates/history", package=package, limit=limit)
+    if output == "json":
+        print_json(found)
+        return
+    if package.strip():
+        _print_changes([one for run in found["runs"] for one in reversed(run["attempts"])], package)
+    else:
+        _print_runs(found["runs"])
+    if found["caveat"]:
+        click.secho(found["caveat"], fg="yellow", err=True)
+    if found["next"]:
+        click.echo("There are older runs. A higher --limit shows them.", err=True)
+
+
+def _print_runs(runs: list[Json]) -> None:
+    if not runs:
+        click.echo("provd has not updated or restarted a node yet", err=True)
+    for run in runs:
+        click.secho(f"{minute(run['started_at'])}  {run['summary']}", bold=True)
+        for one in run["attempts"]:
+            operation = one["operation"]
+            click.echo(f"  {operation['hostname']} (operation {operation['id']}): {one['summary']}")
+
+
+def _print_changes(attempts: list[Json], text: str) -> None:
+    rows = [
+        (minute(it["started_at"]), it["hostname"], package["name"], package["summary"], it["id"])
+        for it, packages in ((one["operation"], one["packages"]) for one in attempts)
+        for package in packages
+    ]
+    none = f"No recorded update has changed a package with “{text}” in its name"
+    print_table(("when", "host", "package", "change", "operation"), rows, none=none)
+
+
+def print_update_result(client: Client, operation: Json, *, err: bool = False) -> None:
+    """Prints nothing for other kinds of operations, and for one that runs."""
+    if operation["kind"] not in ("update", "restart") or operation["active"]:
+        return
+    try:
+        found = client.get(f"/api/operations/{operation['id']}/result")
+    except Failed as exc:  # An older daemon has none. The exit code is about the operation.
+        click.echo(f"The result cannot be shown: {exc}", err=True)
+        return
+    details = [
+        *(f"{one['name']}: {one['summary']}" for one in found["packages"] or ()),
+        *(f"{name}: left unfinished" for name in found["unfinished_packages"]),
+        *(one["summary"] for one in found["guests"] or ()),
+        *(f"{path}: kept your version" for path in found["kept_files"] or ()),
+    ]
+    click.echo("\n  ".join([f"Result: {found['summary']}", *details]), err=err)

@@ -1,0 +1,1 @@
+"""Looks at a node, to learn what an update has changed."""

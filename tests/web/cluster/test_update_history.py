@@ -1,0 +1,154 @@
+"""The history of updates in the API, the commands and the notifications."""
+
+from datetime import UTC, datetime, timedelta
+from functools import partial
+
+import click
+import pytest
+import trio
+from click.testing import CliRunner
+
+from provd.cli.client import Client
+from provd.cli.members.update_history import history
+from provd.cli.operations import finish, show
+from provd.domain.activity import Activity, Event
+from provd.domain.cluster.schedule import Opening, Run, RunResult
+from provd.domain.cluster.update_results import GuestResult, Interruption, UpdateResult
+from provd.domain.cluster.updates import Package
+from provd.domain.errors import Reason
+from provd.domain.operations import Kind, Outcome
+from provd.notifications.messages import news_of
+from provd.notifications.update_results import with_result
+from provd.store import operations
+from provd.store.cluster import renewals, schedule, update_results
+from provd.web.http import server
+from web.page_lab import app_of, get, register
+
+HISTORY = "/api/cluster/updates/history"
+RESULT = UpdateResult(
+    packages=(Package("libold1", "2.0", ""), Package("openssl", "3.5.1", "3.5.4")),
+    old_kernel="6.17.2",
+    new_kernel="6.17.4",
+    restarted=True,
+    guests=(GuestResult(vmid=104, name="files", interruption=Interruption.OFF, off_seconds=40),),
+    kept_files=("/etc/issue",),
+)
+SAID = (
+    "1 package updated, 1 removed; restarted, kernel 6.17.2 → 6.17.4; 104 files was off for 40 s; "
+    "1 configuration file kept"
+)
+
+
+def at(day, minute=0):
+    return datetime(2025, 3, day, 2, minute, tzinfo=UTC)
+
+
+def add(db, host, when, result=None, *, cause="", kind=Kind.UPDATE):
+    number = operations.open_(db, host, kind, "anna", when).id
+    outcome = Outcome.FAILED if cause else Outcome.DONE
+    operations.close(db, number, outcome, Reason(cause), when + timedelta(minutes=5))
+    if result:
+        update_results.put(db, number, result)
+
+
+def add_window(db, day, result, message):
+    opening = Opening(name=str(day), opens_at=at(day), closes_at=at(day, 59))
+    schedule.add_run(db, opening, Run(at=at(day), result=result, message=message))
+
+
+@pytest.fixture
+async def parts(parts):
+    """It has no log, as after its expiry. The first update is one of an earlier release."""
+    one, two = [await register(parts, f"pve{number}", number) for number in (1, 2)]
+
+    def write(db):
+        start = partial(
+            renewals.start,
+            db,
+            [one.id, two.id],
+            started_by="anna",
+            restart_guests=False,
+            window=None,
+            kind=Kind.UPDATE,
+        )
+        add(db, one, at(1))
+        add_window(db, 2, RunResult.NOT_STARTED, "the scheduled update did not start: pve2 is offline")
+        start(at=at(3))
+        add(db, one, at(3), RESULT, cause="apt failed")
+        add(db, one, at(3, 10), UpdateResult(packages=()))
+        add(db, two, at(3, 19), RESULT)
+        renewals.end(db, at(3, 24))
+        add_window(db, 4, RunResult.RUNNING, "")
+        start(at=at(4), closes_at=at(4, 59))
+        renewals.end(db, at(4, 59))
+        schedule.end_run(db, RunResult.UNFINISHED, "its window has closed", at(4, 59))
+        start(at=at(5))
+        add(db, one, at(5), UpdateResult(packages=()), cause="no answer")
+        renewals.end(db, at(5, 6))
+        add(db, two, at(6), kind=Kind.RESTART)
+        add(db, two, at(7), kind=Kind.REPAIR)
+
+    await parts.store.write(write)
+    return parts
+
+
+async def view(parts, path):
+    return await (await get(parts, path)).get_json()
+
+
+async def test_lists_each_kind_of_run_page_by_page(parts):
+    following, runs = f"{HISTORY}?limit=4", []
+    while following:
+        page = await view(parts, following)
+        following, runs = page["next"], runs + page["runs"]
+    assert [one["summary"] for one in runs] == [
+        "restart of pve2, 5 min, done",
+        "pve1, 6 min, failed: pve1: no answer",
+        "unfinished: its window has closed",
+        "2 nodes, 24 min, done",
+        "skipped: pve2 is offline",
+        "pve1, 5 min, done",
+    ]
+    assert runs[1]["not_reached"] == ["pve2"]
+    [old] = runs[-1]["attempts"]
+    assert (old["summary"], old["packages"], old["guests"]) == ("changes not recorded", None, None)
+    assert (await get(parts, f"{HISTORY}?offset=-1")).status_code in (400, 422)
+    assert (await get(parts, "/api/operations/7/result")).status_code == 404
+
+
+async def test_the_filter_matches_names_and_says_what_it_cannot_see(parts):
+    [run] = (await view(parts, f"{HISTORY}?package=SSL"))["runs"]
+    assert [[one["name"] for one in it["packages"]] for it in run["attempts"]] == [["openssl"]] * 2
+    for text in ("3.5", "%25", "files"):
+        found = await view(parts, f"{HISTORY}?package={text}")
+        assert (found["runs"], "1 update are not recorded" in found["caveat"]) == ([], True)
+
+
+async def test_the_commands_show_the_result(parts, nursery, monkeypatch):
+    [(_, port)] = await nursery.start(server.serve, app_of(parts), [server.listen("127.0.0.1:0")])
+    client = Client.at(f"http://127.0.0.1:{port}", "", "")
+
+    async def run(command, *words):
+        return await trio.to_thread.run_sync(
+            partial(CliRunner().invoke, command, words, obj=client, catch_exceptions=False)
+        )
+
+    assert f"pve2 (operation 4): {SAID}" in (await run(history)).output
+    assert (await run(history, "--package", "libold")).output.count("removed 2.0") == 2
+    assert "/etc/issue: kept your version" in (await run(show, "4")).output
+    monkeypatch.setattr("provd.cli.wait.wait", lambda _, ended: ended)
+    failed = await view(parts, "/api/operations/2")
+    waited = await run(click.Command("update", callback=partial(finish, client, failed, True, "text")))
+    assert (waited.exit_code, "openssl: 3.5.1 → 3.5.4" in waited.output) == (1, True)
+
+
+async def test_notifications_have_the_same_words(parts, monkeypatch):
+    def text(event, number=None):
+        line = Activity(id=1, at=at(3, 24), event=event, message="the end", operation_id=number)
+        return parts.store.read(lambda db: with_result(db, news_of(line, None, ""))).text
+
+    assert text(Event.OPERATION_DONE, 4) == text(Event.OPERATION_FAILED, 2) == f"The end\n{SAID}."
+    assert text(Event.OPERATION_DONE, 7) == "The end"
+    assert text(Event.CLUSTER_RENEWAL_DONE).endswith(f"\npve2: {SAID}.")
+    monkeypatch.setattr("provd.notifications.update_results.LONGEST_LIST", 150)
+    assert text(Event.CLUSTER_RENEWAL_DONE) == f"The end\npve1: failed; {SAID}.\nAnd 2 more."
