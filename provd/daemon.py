@@ -135,6 +135,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         services.start_soon(running, "the inventory's outbox", partial(deliver_to_inventory, parts, environ))
         services.start_soon(running, "the cluster watch", parts.cluster_monitor.serve)
         services.start_soon(running, "the watch of the nodes", parts.node_watch.serve)
+        services.start_soon(running, "the list of guests", parts.node_watch.guests.serve)
         services.start_soon(running, "the renewal of the API token", parts.own_token.serve)
         services.start_soon(running, "the notifications", parts.notifier.serve)
         services.start_soon(running, "the alarms", partial(parts.judge.serve, partial(findings_of, parts)))

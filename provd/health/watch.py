@@ -24,6 +24,8 @@ from provd.domain.text.wording import duration
 from provd.health import nodes
 from provd.health.concerns import REPLACE_DISK, lacks_only_quorum, way_back, with_guests
 from provd.health.contact import Poll, poll
+from provd.health.guest_list import GuestList
+from provd.health.history import NodeHistory
 from provd.health.moves import running_again, thought_off
 from provd.health.servers.recorder import ServerRecorder
 from provd.health.visits import NodeVisits, Update
@@ -62,6 +64,8 @@ class NodeWatch:
     _last_status: ClusterStatus | None = field(init=False, default=None)
     visits: NodeVisits = field(init=False)
     servers: ServerRecorder = field(init=False)
+    guests: GuestList = field(init=False)
+    history: NodeHistory = field(init=False)
     unsaved: str | None = field(init=False, default=None)
     """Why the last look could not be saved, if it could not. The stored health is outdated then."""
     _in_memory: Mapping[str, Reading] | None = field(init=False, default=None)
@@ -71,6 +75,8 @@ class NodeWatch:
     def __attrs_post_init__(self) -> None:
         self.visits = NodeVisits(self.fleet, self.admin, self._current, self._update, self.monitor.hurry)
         self.servers = ServerRecorder(self.fleet, self.connection, self.admin, self.monitor)
+        self.guests = GuestList(self.fleet, self.connection, self.monitor)
+        self.history = NodeHistory(self.fleet.store)
 
     def _current(self) -> Mapping[str, Reading]:
         return self._in_memory or self.fleet.store.read_cached(node_readings.everyone)
@@ -129,6 +135,8 @@ class NodeWatch:
                 self.monitor.hurry()
             await self._keep_surveyed()
             await self.fleet.duties.report(WATCH)
+            if self.unsaved is None:
+                await self.history.save_if_due(now())
             with trio.move_on_after(EVERY):
                 while True:
                     changed = self.fleet.change_signal.next()
@@ -181,6 +189,9 @@ class NodeWatch:
             old = read(self._readings)
             notes = await self._record(decide)
             new = read(self._readings)
+            if not self.history.is_watching(now()):
+                self.fleet.page_signal.notify()
+            self.history.note(new, now())
             is_seen = any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
             return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(new.values())
 

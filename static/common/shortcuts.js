@@ -31,6 +31,7 @@ function isTyped(target) {
 
 function focusSearch() {
   const field = byId(SEARCH);
+  field?.closest("details")?.setAttribute("open", "");
   field?.focus();
   field?.select?.();
   return Boolean(field);

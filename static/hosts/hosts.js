@@ -1,10 +1,8 @@
-// The page of all hosts.
+// The Overview.
 
-import { call, post } from "../common/api.js";
-import { attempt, say } from "../common/attempt.js";
+import { post } from "../common/api.js";
+import { attempt } from "../common/attempt.js";
 import { showSelection, wireBulk } from "./bulk.js";
-import { addMachine, chooseGuide } from "./first-steps.js";
-import { openDialog, wireForm } from "../common/forms.js";
 import { refresh } from "../events/refresh.js";
 import { byId } from "../common/view.js";
 
@@ -13,7 +11,7 @@ const filters = byId("filters");
 
 // --- filters ---
 
-// While somebody reads, tiles keep their places; new ones come last.
+// While somebody reads, tiles keep their places; new ones come last. Only a node that dies moves to the front.
 let reorder = false;
 
 function choose(address) {
@@ -48,7 +46,7 @@ document.addEventListener("visibilitychange", () => { reorder ||= document.hidde
 main.addEventListener("refreshing", ({ detail: next }) => {
   if (!reorder) {
     const places = new Map([...byId("hosts").children].map(({ id }, place) => [id, place]));
-    const placeOf = ({ id }) => places.get(id) ?? places.size;
+    const placeOf = ({ id, dataset }) => (dataset.group === "offline" && !filters.elements.sort.value ? -1 : places.get(id) ?? places.size);
     const grid = next.querySelector("#hosts");
     grid.append(...[...grid.children].sort((a, b) => placeOf(a) - placeOf(b)));
   }
@@ -57,13 +55,6 @@ main.addEventListener("refreshing", ({ detail: next }) => {
 main.addEventListener("refreshed", showSelection);
 
 // --- what can be done ---
-
-function openRegister(mac, label) {
-  openDialog(byId("register-dialog"));
-  byId("register-mac").value = mac;
-  byId("register-serial").value = label;
-  byId(mac ? "register-type" : "register-mac").focus();
-}
 
 async function decide(operation, decision) {
   await attempt(() => post(`/api/operations/${operation}/${decision}`, {}));
@@ -77,52 +68,20 @@ async function decideConcern(id, decision) {
   main.focus();
 }
 
-async function setIgnored(mac, method) {
-  await attempt(() => call(method, `/api/sightings/${mac}/ignore`));
-  await refresh();
-  // The machine may have moved into the folded list.
-  if (!document.activeElement.checkVisibility() || document.activeElement === document.body) {
-    byId("ignored-section").querySelector("summary").focus();
-  }
-}
-
-async function add(mac) {
-  await attempt(() => addMachine(mac, main.querySelector(`[data-mac="${mac}"] select`)?.value));
-  byId("told").scrollIntoView({ block: "center" });
-}
-
 const ACTIONS = {
-  add: ({ mac }) => add(mac),
-  register: ({ mac, label }) => openRegister(mac ?? "", label ?? ""),
-  ignore: ({ mac }) => setIgnored(mac, "POST"),
-  show: ({ mac }) => setIgnored(mac, "DELETE"),
   accept: ({ id }) => decideConcern(id, "accept"),
   reopen: ({ id }) => decideConcern(id, "reopen"),
-  guide: ({ guide }) => chooseGuide(guide),
   resume: ({ operation }) => decide(operation, "resume"),
   cancel: ({ operation }) => decide(operation, "cancel"),
 };
 
 main.addEventListener("click", ({ target }) => {
   const button = target.closest("[data-act]");
-  if (button) ACTIONS[button.dataset.act]({ ...button.closest("[data-mac]")?.dataset, ...button.dataset });
-});
-
-wireForm("register-form", async (fields) => {
-  const fixed = {};
-  for (const name of ["cidr", "gateway", "dns"]) {
-    const value = fields[`options.address.${name}`];
-    if (value) fixed[name] = value;
-  }
-  const { mac, server_type: type, hostname, serial, "options.product": product } = fields;
-  const wanted = { mac, server_type: type, hostname, serial, options: { product: product || null } };
-  if (Object.keys(fixed).length) wanted.options.address = fixed;
-  const host = await post("/api/hosts", wanted);
-  byId("register-dialog").close();
-  say(`${host.hostname} is registered. Open its page to rebuild it.`);
-  await refresh();
-  document.querySelector(`#host-${host.id} h3 a`)?.focus();
+  if (button) ACTIONS[button.dataset.act](button.dataset);
 });
 
 wireBulk();
-if (location.hash === "#search") byId("search").focus();
+if (location.hash === "#search") {
+  byId("host-tools").open = true;
+  byId("search").focus();
+}

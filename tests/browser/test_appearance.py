@@ -62,6 +62,7 @@ def checked(page: Page) -> None:
 
 
 def several(page: Page) -> None:
+    page.get_by_text("Filter and select").click()
     page.get_by_role("checkbox", name="Select all shown").check()
     opened("Rebuild…")(page)
     expect(page.get_by_role("dialog").get_by_role("status")).to_contain_text("left out")

@@ -33,6 +33,7 @@ def test_an_owner_prepares_to_look_away(tmp_path, monkeypatch, visit, screenshot
 
 def accept_and_reopen(page, screenshots):
     open_page(page, "/")
+    page.locator("#concern-pinned-pve1 summary").click()
     page.locator("#concern-pinned-pve1").get_by_role("button", name="Accept").click()
     page.locator("#accepted summary").click()
     expect(page.locator("#attention li")).to_have_count(2)

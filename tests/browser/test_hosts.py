@@ -35,6 +35,7 @@ def test_the_url_has_all_filters(lab: Homelab, page: Page, visit: Visit) -> None
     open_page(page, "/")
     shows(page, "nuc2", "nuc1", "nuc3")
     with never_loaded_again(page):
+        page.keyboard.press("/")
         page.get_by_role("searchbox").press_sequentially("nuc3")
         shows(page, "nuc3")
         expect(page).to_have_url(re.compile(r"q=nuc3"))
@@ -43,7 +44,7 @@ def test_the_url_has_all_filters(lab: Homelab, page: Page, visit: Visit) -> None
         page.get_by_role("link", name=re.compile("^failed")).click()
         shows(page, "nuc2")
         expect(page).to_have_url(re.compile(r"show=failed"))
-        expect(page).to_have_title("(1) Hosts · provd")
+        expect(page).to_have_title("(1) Overview · provd")
         page.get_by_role("combobox", name="Layout").select_option("table")
         expect(page).to_have_url(re.compile(r"view=table"))
     other = visit(lab)
@@ -60,6 +61,7 @@ def test_events_do_not_disturb_the_user(lab: Homelab, page: Page) -> None:
     for number in range(1, 4):
         lab.register(lab.machine(number))
     open_page(page, "/")
+    page.get_by_text("Filter and select").click()
     page.get_by_role("checkbox", name="Select nuc2").check()
     page.get_by_role("searchbox").fill("nuc1")
     shows(page, "nuc1")
@@ -95,6 +97,7 @@ def test_rebuilds_several_hosts(lab: Homelab, page: Page) -> None:
     lab.rebuild({"id": 3})
     open_page(page, "/")
     with never_loaded_again(page):
+        page.get_by_text("Filter and select").click()
         page.get_by_role("checkbox", name="Select all shown").check()
         page.get_by_role("region", name="Selection").get_by_role("button", name="Rebuild…").click()
         dialog = page.get_by_role("dialog")

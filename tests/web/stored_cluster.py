@@ -21,7 +21,8 @@ from provd.domain.lifecycle import Fact
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.domain.text.secrets import Secret
 from provd.store import hosts, operations
-from provd.store.cluster import forecasts, known_guests, node_readings, updates
+from provd.store.cluster import forecasts, known_guests, node_history, node_readings, updates
+from provd.store.cluster.node_history import Presence, Span
 from provd.store.database import now
 from provd.store.host_changes import Change
 from provd.web.daemon_parts import Parts
@@ -103,6 +104,8 @@ async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequ
         for name in names
     }
 
+    parts.node_watch.history.note(readings, at)
+
     def write(change: Change) -> None:
         node_readings.replace_all(change.db, readings)
         known_guests.remember(change.db, known_guests.after(change.db, listed))
@@ -122,6 +125,8 @@ async def _fill(parts: Parts, nodes: int) -> None:
             change.fact(host.id, Fact.IMPORTED, "imported")
             hosts.set_address(db, host.id, ip_address("127.0.0.1"), "")
             updates.put_report(db, host.id, UpdateReport(at=change.at, updates=PENDING))
+            since = change.at - timedelta(days=21, hours=1)
+            node_history.put(db, [Span(host.hostname, since, change.at, Presence.ONLINE)])
         for days in (16, 9):
             for host in registered:
                 at = change.at - timedelta(days=days, minutes=-8 * host.id)

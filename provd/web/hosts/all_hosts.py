@@ -1,4 +1,4 @@
-"""The page with all hosts. Its URL has the search, filters, order and layout."""
+"""The Overview with its grid of hosts. Its URL has the search, filters, order and layout."""
 
 import re
 from collections.abc import Callable, Collection, Mapping, Sequence
@@ -13,31 +13,29 @@ from quart import Blueprint, Response, g, request
 from werkzeug.datastructures import MultiDict
 
 from provd.domain.hosts import Host, HostId
-from provd.domain.installation.products import Product
-from provd.domain.lifecycle import State
+from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Operation
 from provd.health.nodes import NodeReport
-from provd.store import hosts, operations
+from provd.store import hosts, operations, steps
 from provd.store.database import ROWS_KNOWN, Db, now
-from provd.web.cluster.forecast_views import summary_view
 from provd.web.cluster.renewal import renewal_view
 from provd.web.daemon_parts import Parts
-from provd.web.hosts.health import accepted_views, concern_view, concerns_of
+from provd.web.hosts.health import accepted_views, concerns_of
 from provd.web.hosts.host import as_shown, notes_of
 from provd.web.hosts.host_views import HostRecord, attention_of, records_of
 from provd.web.hosts.machine_questions import questions
 from provd.web.hosts.running_system import RunningSystem, running_system
-from provd.web.json_views import View, health_view, operation_view, rfc3339, server_type_view, sighting_view
+from provd.web.json_views import View, health_view, operation_view, rfc3339
 from provd.web.operations.wipe import certificates
+from provd.web.overview.guests import NodeGuests
+from provd.web.overview.overview import overview_of
 from provd.web.rendering import Pages, environment, group, respond, wants_fragment
-from provd.web.service.first_steps import guide_context
-from provd.web.service.readiness import readiness_view
 
-GROUPS = ("offline", "failed", "waiting", "working", "maintenance", "registered", "ready")
+GROUPS = ("offline", "failed", "waiting", "working", "maintenance", "ready", "registered")
 """The filters by state, most urgent first."""
 
 SORTS: Mapping[str, tuple[str, Callable[[View], object]]] = {
-    "": ("Needs attention first", lambda host: GROUPS.index(group(host))),
+    "": ("Needs attention first", lambda host: (GROUPS.index(group(host)), not host.get("health"))),
     "name": ("By name", lambda host: 0),
     "state": ("By state", lambda host: str(host["state"])),
     "since": ("Longest in state first", lambda host: str(host["state_since"])),
@@ -48,8 +46,23 @@ SORTS: Mapping[str, tuple[str, Callable[[View], object]]] = {
 VIEWS = ("tiles", "table")
 
 ON_A_PAGE = 200
+FEW_HOSTS = 8
+"""So many need no search."""
 
-TileMacro = Callable[[View, str, RunningSystem | None], Markup]
+
+@frozen(kw_only=True)
+class NodeTile:
+    """What only the tile of a node has."""
+
+    guests: NodeGuests
+    is_brief: bool
+    step: str = ""
+    """Of an operation that the state of the host does not show, like an update."""
+    steps_done: int = 0
+    steps: int = 0
+
+
+TileMacro = Callable[[View, str, RunningSystem | None, NodeTile | None], Markup]
 
 
 @frozen(kw_only=True)
@@ -63,8 +76,6 @@ class Choice:
     sort: str = ""
     view: str = "tiles"
     page: int = 1
-    cluster: str = ""
-    """`new`: the reader wants to create one."""
 
     @classmethod
     def read(cls, args: MultiDict[str, str], remembered_view: str = "") -> "Choice":
@@ -80,9 +91,12 @@ class Choice:
             type=args.get("type", ""),
             sort=one_of("sort", tuple(SORTS), ""),
             view=one_of("view", VIEWS, view),
-            cluster=one_of("cluster", ("new",), ""),
             page=max(1, args.get("page", 1, type=int)),
         )
+
+    def needs_tools(self, hosts: int) -> bool:
+        """Whether search and filters are unfolded."""
+        return hosts > FEW_HOSTS or bool(self.show or self.q or self.type or self.sort)
 
     def shows(self, host: View) -> bool:
         return (
@@ -105,17 +119,20 @@ class Choice:
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     routes = Blueprint("grid", __name__)
-    read = parts.store.read
 
     @routes.get("/")
     async def show_hosts() -> Response:
+        if request.args.get("cluster") == "new":
+            return Response("", 302, {"Location": "/add?cluster=new"})
+        parts.node_watch.guests.want()
         choice = Choice.read(request.args, request.cookies.get("view", ""))
         if wants_fragment():
             # After an event, all open pages send a request at the same time.
-            return respond(parts.store.read_cached(content, choice, g.visitor.role, int(trio.current_time())))
+            moment = int(trio.current_time()), parts.fleet.page_signal.count
+            return respond(parts.store.read_cached(content, choice, g.visitor.role, moment))
         return respond(render(choice))
 
-    def content(_: Db, choice: Choice, role: str, second: int) -> str:
+    def content(_: Db, choice: Choice, role: str, moment: tuple[int, int]) -> str:
         return render(choice)
 
     def render(choice: Choice) -> str:
@@ -124,18 +141,30 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         busy = {one.host_id: one for one in parts.store.read_cached(operations.active)}
         renewal = renewal_view(parts) if (latest := parts.cluster_renewer.latest) and latest.active else None
         queued = {one.host_id for one in latest.waiting} - busy.keys() if latest and renewal else set()
-        reports = parts.node_watch.reports()
+        reports = dict(sorted(parts.node_watch.reports().items(), key=lambda pair: natural(pair[0])))
+        concerns = concerns_of(parts)
+        overview = overview_of(parts, reports, concerns)
         outlines = [
-            outline(host, attention_of(parts, host, busy.get(host.id)), reports.get(host.hostname))
+            outline(
+                host,
+                attention_of(parts, host, busy.get(host.id)),
+                reports.get(host.hostname),
+                overview.guests.get(host.hostname),
+            )
             for host in everyone.values()
         ]
         groups = [group(host) for host in outlines]
         named = {choice.type} - {""}
         found = choice.of(outlines)
         shown = found[ON_A_PAGE * (choice.page - 1) :][:ON_A_PAGE]
-        heard = [sighting_view(seen) for seen in read(hosts.sightings)]
+        nodes = {
+            host.id: node_tile(parts, guests, busy.get(host.id) if host.state in SETTLED else None, choice)
+            for host in everyone.values()
+            if (guests := overview.guests.get(host.hostname)) is not None
+        }
         return page.render(
-            tiles=tiles(parts, [everyone[cast("HostId", host["id"])] for host in shown], queued),
+            tiles=tiles(parts, [everyone[cast("HostId", host["id"])] for host in shown], nodes, queued),
+            overview=overview,
             renewal=renewal,
             last_page=-(-len(found) // ON_A_PAGE),
             paused=[
@@ -147,22 +176,14 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             counts={name: groups.count(name) for name in GROUPS},
             choice=choice,
             sorts={key: label for key, (label, _) in SORTS.items()},
-            heard=[seen for seen in heard if not seen["ignored"]],
-            ignored=[seen for seen in heard if seen["ignored"]],
-            readiness=readiness_view(parts),
-            types=[server_type_view(one) for one in parts.server_types.current.values()],
             type_names=sorted(
                 {*parts.server_types.current, *(host.server_type for host in everyone.values())} | named
             ),
-            products=tuple(Product),
             certificates=certificates(parts),
-            guide=guide_context(parts, creates=choice.cluster == "new"),
             existing_node=parts.cluster_access.section.existing_node,
             takes_password=parts.cluster_access.exists and parts.passwords.is_asked_for,
-            cluster=parts.cluster_monitor.trouble,
-            concerns=[concern_view(one) for one in concerns_of(parts)],
+            concerns=concerns,
             accepted=accepted_views(parts),
-            risks=summary_view(parts.forecasts.current()),
         )
 
     return routes
@@ -180,7 +201,7 @@ def paused_view(parts: Parts, operation: Operation, host: Host) -> View:
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def outline(host: Host, attention: str | None, node: NodeReport | None) -> View:
+def outline(host: Host, attention: str | None, node: NodeReport | None, guests: NodeGuests | None) -> View:
     """The fields of a host that a choice needs."""
     return {
         "id": host.id,
@@ -191,11 +212,25 @@ def outline(host: Host, attention: str | None, node: NodeReport | None) -> View:
         "state": host.state,
         "state_since": rfc3339(host.state_since),
         "attention": attention,
+        "guests": " ".join(one.name for one in guests.chips) if guests is not None else "",
         "health": health_view(node) if node is not None else None,
     }
 
 
-def tiles(parts: Parts, shown: Sequence[Host], queued: Collection[HostId] = ()) -> list[Markup]:
+def node_tile(parts: Parts, guests: NodeGuests, operation: Operation | None, choice: Choice) -> NodeTile:
+    rows = parts.store.read_cached(steps.of, operation.id) if operation and not operation.paused else []
+    return NodeTile(
+        guests=guests,
+        is_brief=choice.view == "tiles",
+        step=next((one.title for one in rows if one.started and one.outcome is None), ""),
+        steps_done=sum(one.outcome is not None for one in rows),
+        steps=len(rows),
+    )
+
+
+def tiles(
+    parts: Parts, shown: Sequence[Host], nodes: Mapping[HostId, NodeTile], queued: Collection[HostId]
+) -> list[Markup]:
     """`queued`: the hosts that wait for their turn in a renewal."""
     records, notes = parts.store.read(lambda db: (records_of(db, shown), notes_of(db, shown)))
     at = "" if wants_fragment() else rfc3339(now())
@@ -204,19 +239,22 @@ def tiles(parts: Parts, shown: Sequence[Host], queued: Collection[HostId] = ()) 
         note, system = notes.get(record.host.id, ""), running_system(parts, record.host)
         if system is not None and system.online and record.host.state is State.REGISTERED:
             note = note or "Online in the cluster"
+        node = nodes.get(record.host.id)
         if record.host.id in queued:
-            return _tile_macro(at)({**record.view(parts), "queued": True}, note, system)
+            return _tile_macro(at)({**record.view(parts), "queued": True}, note, system, node)
         if not at and record.settled_view is not None and parts.node_watch.unsaved is None:
-            return settled_tile(record, note, system)
-        return _tile_macro(at)(record.view(parts), note, system)
+            return settled_tile(record, note, system, node)
+        return _tile_macro(at)(record.view(parts), note, system, node)
 
     return [of(record) for record in records]
 
 
 @lru_cache(maxsize=ROWS_KNOWN)
-def settled_tile(record: HostRecord, note: str, system: RunningSystem | None) -> Markup:
+def settled_tile(
+    record: HostRecord, note: str, system: RunningSystem | None, node: NodeTile | None
+) -> Markup:
     assert record.settled_view is not None
-    return _tile_macro("")(record.settled_view, note, system)
+    return _tile_macro("")(record.settled_view, note, system, node)
 
 
 @lru_cache(maxsize=2)
@@ -227,7 +265,9 @@ def _tile_macro(at: str) -> TileMacro:
 
 
 def searchable(host: View) -> str:
-    return " ".join(str(host[name] or "") for name in ("hostname", "mac", "ip", "server_type")).lower()
+    return " ".join(
+        str(host.get(name) or "") for name in ("hostname", "mac", "ip", "server_type", "guests")
+    ).lower()
 
 
 @lru_cache(maxsize=ROWS_KNOWN)

@@ -176,7 +176,7 @@ async def test_problems_are_on_the_hosts_page_too(tmp_path: Path) -> None:
     """But no warnings. Text from members is escaped."""
     async with open_lab(tmp_path) as lab:
         await lab.document("POST", json={})
-        assert 'href="/cluster">Cluster</a>: ' not in await lab.page("/")
+        assert 'data-concern="cluster"' not in await lab.page("/")
         kept = lab.parts.cluster_monitor.last
         assert kept is not None
         lab.parts.cluster_monitor.last = evolve(kept, checks=[blocked("cluster", EVIL, EVIL)])
@@ -184,7 +184,7 @@ async def test_problems_are_on_the_hosts_page_too(tmp_path: Path) -> None:
             html = await lab.page(path)
             assert "<img src=x" not in html
             assert "&lt;img src=x" in html
-        assert 'href="/cluster">Cluster</a>: ' in await lab.page("/")
+        assert 'data-concern="cluster"' in await lab.page("/")
 
 
 async def test_an_unreachable_cluster(tmp_path: Path) -> None:

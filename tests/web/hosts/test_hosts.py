@@ -54,7 +54,7 @@ HOSTS = (
 @pytest.mark.parametrize(
     ("choice", "names"),
     [
-        ({}, "zz mute slow busy new pve2 pve10"),
+        ({}, "zz mute slow busy pve2 pve10 new"),
         ({"sort": "name"}, "busy mute new pve2 pve10 slow zz"),
         ({"sort": "state"}, "zz mute busy slow pve2 pve10 new"),
         ({"sort": "since"}, "pve10 pve2 new busy slow mute zz"),
@@ -97,7 +97,7 @@ async def test_the_url_selects_the_hosts(parts: Parts) -> None:
         await host_in(parts, state, name, number)
     page = Page(await html(parts, "/?show=ready&q=pve&sort=name&view=table"))
     assert page.tiles == ["pve2", "pve10"]
-    assert "failed 1 waiting 0 working 1 registered 0 ready 2" in page.text
+    assert "failed 1 waiting 0 working 1 ready 2 registered 0" in page.text
     assert page.by_id("search")["value"] == "pve"
     assert page.by_id("hosts")["data-view"] == "table"
     chosen = [attributes for _, attributes in page.elements if attributes.get("aria-current") == "true"]
@@ -161,7 +161,7 @@ async def test_a_request_for_the_fragment(parts: Parts) -> None:
     content = Page(await first.get_data(as_text=True))
     assert content.tiles == ["pve1"]
     assert [tag for tag, _ in content.elements][:2] == ["title", "main"]
-    assert set(content.all("id")) == set(
+    assert set(content.all("id")) - {"navigation", "risk-count"} == set(
         Page(whole[whole.index("<main") : whole.index("</main>") + 7]).all("id")
     )
     again = {"X-Fragment": "main", "If-None-Match": first.headers["ETag"]}

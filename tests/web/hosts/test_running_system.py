@@ -24,7 +24,7 @@ def see_member(parts, guests, *, online=True):
     [node] = snapshot.survey.cluster.nodes
     node = evolve(node, address=ip_address("2001:db8::5"), online=online)
     cluster = evolve(snapshot.survey.cluster, nodes=(node,))
-    survey = evolve(snapshot.survey, cluster=cluster, guests=guests, releases={"pve1": "9.1.4"})
+    survey = evolve(snapshot.survey, at=now(), cluster=cluster, guests=guests, releases={"pve1": "9.1.4"})
     parts.cluster_monitor.last = evolve(snapshot, survey=survey)
 
 
@@ -33,8 +33,11 @@ async def test_shows_address_release_and_guests(parts):
     guest = Guest(vmid=100, kind="qemu", node="pve1", name=EVIL, status="running")
     others = (evolve(guest, vmid=101, node="pve2"), evolve(guest, vmid=102, template=True))
     see_member(parts, (guest, evolve(guest, vmid=103, status="stopped"), *others))
-    tile, page = Page(await html(parts, "/")), Page(await html(parts, f"/hosts/{host.id}"))
-    assert "Proxmox VE 9.1.4 2 guests, 1 running" in tile.text
+    await parts.store.write(
+        lambda db: node_readings.replace_all(db, {"pve1": Reading(contact=Contact.ONLINE)})
+    )
+    tile, page = Page(await html(parts, "/?view=table")), Page(await html(parts, f"/hosts/{host.id}"))
+    assert f"{EVIL} {EVIL} stopped Proxmox VE 9.1.4" in tile.text
     assert f"100 {EVIL} running" in page.text
     assert "https://[2001:db8::5]:8006/" in set(tile.all("href")) & set(page.all("href"))
     system = (await (await get(parts, f"/api/hosts/{host.id}/system")).get_json())["system"]

@@ -1,0 +1,45 @@
+"""When provd has seen each node online or offline."""
+
+from collections.abc import Iterable
+from datetime import datetime
+from enum import StrEnum
+
+from attrs import frozen
+
+from provd.store.database import Db, moment, timestamp
+
+MOST_KEPT = 200
+"""Spans of each node. A limit by age would let a wrong clock delete them all."""
+
+
+class Presence(StrEnum):
+    ONLINE = "online"
+    AWAY = "away"
+    """An operation or a maintenance explains that it is off."""
+    OUTAGE = "outage"
+
+
+@frozen
+class Span:
+    name: str
+    since: datetime
+    until: datetime
+    presence: Presence
+
+
+def after(db: Db, start: datetime) -> list[Span]:
+    rows = db.execute("SELECT * FROM node_history WHERE until > ?", (timestamp(start),))
+    return [
+        Span(it["name"], moment(it["since"]), moment(it["until"]), Presence(it["presence"])) for it in rows
+    ]
+
+
+def put(db: Db, spans: Iterable[Span]) -> None:
+    for one in spans:
+        row = (one.name, timestamp(one.since), timestamp(one.until), one.presence)
+        db.execute("INSERT OR REPLACE INTO node_history VALUES (?, ?, ?, ?)", row)
+        db.execute(
+            """DELETE FROM node_history WHERE rowid IN
+                   (SELECT rowid FROM node_history WHERE name = ? ORDER BY rowid DESC LIMIT -1 OFFSET ?)""",
+            (one.name, MOST_KEPT),
+        )

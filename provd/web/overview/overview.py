@@ -1,0 +1,78 @@
+"""Gathers the parts of the Overview."""
+
+from collections.abc import Mapping, Sequence
+
+from attrs import frozen
+
+from provd.domain.forecast.gaps import gaps_of
+from provd.domain.forecast.result import Outcome, Severity
+from provd.domain.forecast.words import worst_outcomes
+from provd.health.concerns import Concern
+from provd.health.nodes import NodeReport
+from provd.store.cluster import known_guests
+from provd.store.database import now
+from provd.web.cluster.schedule import schedule_status
+from provd.web.daemon_parts import Parts
+from provd.web.overview import answers
+from provd.web.overview.answers import Answer, Tone
+from provd.web.overview.attention import Row, own_faults, rows_of
+from provd.web.overview.guests import NodeGuests, guests_by_node
+from provd.web.overview.timeline import Timeline, timeline_of
+
+
+@frozen(kw_only=True)
+class Overview:
+    name: str
+    """Of the cluster. It can be empty."""
+    state: Answer
+    is_connected: bool
+    is_checking: bool
+    """provd has no current look at the nodes, so their tiles are old."""
+    attention: Sequence[Row]
+    updates: Answer
+    recovery: Answer
+    guests: Mapping[str, NodeGuests]
+    timeline: Timeline
+
+
+def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequence[Concern]) -> Overview:
+    watch, monitor, at = parts.node_watch, parts.cluster_monitor, now()
+    survey = monitor.last.survey if monitor.last is not None else None
+    forecasts = parts.forecasts.current()
+    gaps, outcomes = gaps_of(forecasts), worst_outcomes([it for one in forecasts for it in one.scenarios])
+    at_risk = {vmid for vmid, one in outcomes.items() if one not in (Outcome.COMES_BACK, Outcome.EXPENDABLE)}
+    at_risk.update(vmid for one in gaps if one.severity is Severity.OUTDATED for vmid in one.guests)
+    services = survey.ha_services or () if survey is not None else ()
+    guests = guests_by_node(
+        nodes,
+        watch.guests.latest,
+        known=parts.store.read_cached(known_guests.everyone),
+        at_risk=at_risk,
+        failed={one.vmid for one in services if one.state == "error"},
+        at=at,
+    )
+    rows = [*rows_of(concerns, gaps, nodes, guests, monitor.trouble), *own_faults(parts)]
+    created = parts.cluster_access.created
+    is_checking = monitor.can_check and not (nodes and watch.history.is_watching(at))
+    if created is not None and not created.exists:
+        state = Answer(Tone.BUSY, "The cluster waits for its first node")
+    elif not monitor.can_check:
+        state = Answer(Tone.UNKNOWN, "No cluster is connected")
+    elif is_checking:
+        state = Answer(Tone.UNKNOWN, "provd is checking what is running")
+    else:
+        state = answers.of_cluster(
+            nodes.values(), guests.values(), is_urgent=any(it.is_urgent for it in rows)
+        )
+    named = created or (survey.cluster if survey is not None else None)
+    return Overview(
+        name=named.name if named is not None else "",
+        state=state,
+        is_connected=monitor.can_check or (created is not None and not created.exists),
+        is_checking=is_checking,
+        attention=rows,
+        updates=answers.of_updates(nodes.values(), schedule_status(parts), at),
+        recovery=answers.of_recovery(forecasts, guests.values()),
+        guests=guests,
+        timeline=timeline_of(parts, list(nodes.values()), at),
+    )

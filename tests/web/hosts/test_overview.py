@@ -1,0 +1,157 @@
+"""The Overview says whether everything runs, and never says more than provd has seen."""
+
+from datetime import timedelta
+
+import pytest
+from attrs import evolve
+
+from provd.domain.cluster.updates import UpdateReport, Updates
+from provd.domain.health import Contact, Reading
+from provd.domain.operations import Kind
+from provd.domain.steps import StepRow
+from provd.health.history import NodeHistory
+from provd.store import operations, steps
+from provd.store.cluster import node_readings, updates
+from provd.store.database import now
+from provd.web.hosts.health import concerns_of
+from provd.web.overview.answers import Answer, Tone
+from provd.web.overview.overview import overview_of
+from provd.wiring import open_parts
+from web.page_lab import EVIL, Page, get, html, register
+from web.stored_cluster import guests_of, open_cluster, see
+
+
+@pytest.fixture
+async def parts(tmp_path):
+    async with open_cluster(tmp_path, 3) as parts:
+        yield parts
+
+
+def overview(parts):
+    return overview_of(parts, parts.node_watch.reports(), concerns_of(parts))
+
+
+def chips(parts, node):
+    return {one.name: one.remark for one in overview(parts).guests[node].shown}
+
+
+def changed(guest, nodes=3, **changes):
+    return [evolve(one, **changes) if one.name == guest else one for one in guests_of(nodes)]
+
+
+async def test_a_cluster_with_one_gap(parts):
+    await register(parts, "a-new-one", 9)
+    found, page = overview(parts), Page(await html(parts, "/"))
+    assert found.state == Answer(Tone.GOOD, "3 nodes online, 8 guests running, 1 stopped")
+    assert found.updates == Answer(Tone.BUSY, "3 nodes to update", "No schedule")
+    assert found.recovery == Answer(Tone.WARNING, "8 of 9 guests would come back", "pve3 is at risk")
+    assert "108 test" in found.attention[0].message
+    assert "test at risk wiki mail photos" in page.text
+    assert page.tiles == ["pve1", "pve2", "pve3", "a-new-one"]
+    assert "open" not in page.by_id("host-tools")
+    searched = Page(await html(parts, "/?q=wiki"))
+    assert (searched.tiles, "open" in searched.by_id("host-tools")) == (["pve3"], True)
+
+
+async def test_a_dead_node_keeps_its_guests_also_after_a_restart(tmp_path):
+    expected = {"test": "down, at risk", "mail": "down", "photos": "down", "wiki": "now on pve1"}
+    async with open_cluster(tmp_path, 3) as parts:
+        await see(parts, changed("wiki", node="pve1"), dead=["pve3"])
+        found = overview(parts)
+        assert found.state == Answer(Tone.BAD, "2 of 3 nodes online, 3 guests down, 5 running, 1 stopped")
+        assert ("mail" in found.attention[0].message, found.attention[0].href) == (True, "/hosts/3")
+        assert chips(parts, "pve3") == expected
+        assert Page(await html(parts, "/")).tiles[0] == "pve3"
+    async with open_parts(parts.config, {}) as parts:
+        assert chips(parts, "pve3") == expected
+        assert set(chips(parts, "pve1").values()) == {"unknown"}
+        assert overview(parts).state == Answer(Tone.UNKNOWN, "provd is checking what is running")
+
+
+@pytest.mark.parametrize("contact", [Contact.CUT_OFF, Contact.SILENT, Contact.UNKNOWN, Contact.UNLISTED])
+async def test_guests_of_a_node_out_of_sight_are_unknown(parts, contact):
+    readings = dict(parts.store.read(node_readings.everyone))
+    readings["pve1"] = evolve(readings["pve1"], contact=contact)
+    await parts.store.write(lambda db: node_readings.replace_all(db, readings))
+    assert set(chips(parts, "pve1").values()) == {"unknown"}
+    assert overview(parts).state.tone is not Tone.GOOD
+    assert "#replace" not in await html(parts, "/")
+
+
+@pytest.mark.parametrize("change", [{"guests": None}, {"at": now() - timedelta(hours=1)}])
+async def test_a_missing_or_old_list_is_not_running(parts, change):
+    last = parts.cluster_monitor.last
+    parts.cluster_monitor.last = evolve(last, survey=evolve(last.survey, **change))
+    assert overview(parts).state == Answer(Tone.UNKNOWN, "3 nodes online, 9 guests unknown")
+
+
+async def test_a_guest_in_trouble_is_among_the_six_chips(tmp_path):
+    async with open_cluster(tmp_path, 4) as parts:
+        await see(parts, changed("app4-14", 4, name=EVIL, status="io-error"))
+        assert f"{EVIL} down app4-0 app4-1 app4-2 app4-3 app4-4 +9" in Page(await html(parts, "/")).text
+        assert (overview(parts).state.tone, overview(parts).attention[0].href) == (Tone.BAD, "/hosts/4")
+
+
+async def test_a_guest_that_has_moved_since_the_forecast_is_not_safe(parts):
+    last = parts.cluster_monitor.last
+    parts.cluster_monitor.last = evolve(last, survey=evolve(last.survey, guests=changed("dns", node="pve2")))
+    assert overview(parts).recovery.text == "7 of 9 guests would come back"
+
+
+@pytest.mark.parametrize(
+    ("report", "days", "text"),
+    [
+        (Updates(), 0, "Up to date"),
+        (Updates(restart_requested=True), 0, "1 node to restart"),
+        (Updates(), 3, "Unknown for pve1"),
+        (Updates(has_pve_repository=False), 0, "Unknown for pve1"),
+        ("no answer", 0, "Unknown for pve1"),
+    ],
+)
+async def test_up_to_date_needs_a_current_answer(tmp_path, report, days, text):
+    async with open_cluster(tmp_path, 1) as parts:
+        last = UpdateReport(at=now() - timedelta(days=days), updates=report)
+        await parts.store.write(lambda db: updates.put_report(db, 1, last))
+        found = overview(parts).updates
+        assert (found.text, found.tone is Tone.GOOD) == (text, text == "Up to date")
+
+
+async def test_a_tile_shows_the_step_of_an_update(parts):
+    host = parts.fleet.host(2)
+
+    def start(db):
+        update = operations.open_(db, host, Kind.UPDATE, "a test", now())
+        steps.put(db, update.id, [StepRow(name="x", title="Restart the node", phase="", started_at=now())])
+
+    await parts.store.write(start)
+    assert "Restart the node home-assistant" in Page(await html(parts, "/")).text
+    assert (overview(parts).state.tone, overview(parts).updates.text) == (Tone.BUSY, "Updating pve2")
+
+
+async def test_the_timeline_draws_only_what_provd_has_watched(parts):
+    earlier, at = NodeHistory(parts.store), now() - timedelta(days=27)
+    for contact in (Contact.ONLINE, Contact.OFFLINE, Contact.ONLINE, Contact.UNKNOWN, Contact.ONLINE, None):
+        for _ in range(0, 360, 2):
+            at += timedelta(minutes=2)
+            if contact is not None:
+                earlier.note({"pve1": Reading(contact=contact)}, at)
+    earlier.note({"pve1": Reading(contact=Contact.ONLINE)}, at)
+    await earlier.save_if_due(at)
+    first, second, _ = overview(parts).timeline.lanes
+    assert first.summary == "2 updates, 1 outage, watched for 22 days"
+    assert second.summary == "2 updates, no outage seen, watched for 21 days"
+    assert [one.width for one in first.bars if one.x < 25] == pytest.approx([0.85] * 4, abs=0.06)
+    assert [one.href or one.text for one in first.marks] == ["/ops/1", "/ops/4", "offline for 6 h"]
+
+
+async def test_a_fault_of_provd_needs_attention(parts):
+    parts.fleet.failed_tasks["the watch"] = now(), "no luck"
+    assert "no luck" in overview(parts).attention[-1].message
+
+
+async def test_a_new_installation_shows_one_step(tmp_path):
+    async with open_cluster(tmp_path, 0) as parts:
+        page = Page(await html(parts, "/"))
+        assert "Connect your cluster Create a cluster" in page.text
+        assert not {"attention", "summaries", "timeline"} & set(page.all("id"))
+        assert (await get(parts, "/?cluster=new")).headers["Location"] == "/add?cluster=new"
