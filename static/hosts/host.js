@@ -4,10 +4,11 @@ import { wireHostUpdates } from "../cluster/updates.js";
 import { call, fragment, get, post } from "../common/api.js";
 import { attempt, say } from "../common/attempt.js";
 import { wireForm } from "../common/forms.js";
-import { wireMenus } from "../common/menu.js";
+import "../common/reveal.js";
 import { follow } from "../events/live.js";
 import { wireLeftovers } from "../operations/leftovers.js";
 import { wireGuestTasks } from "./guest-tasks.js";
+import { wireOutage } from "./outage.js";
 import { wireRebuild } from "./rebuild.js";
 import { wireEdit } from "./edit.js";
 import { wireRemove } from "./remove.js";
@@ -22,8 +23,6 @@ const main = byId("main");
 const id = Number(main.dataset.host);
 
 // --- actions ---
-
-wireMenus();
 
 // A blocked button says why. Captured, so that nothing else happens.
 addEventListener("click", (event) => {
@@ -106,6 +105,7 @@ wireEdit(id);
 wireRemove(id);
 wireReplace(id);
 wireRescue(id);
+wireOutage(id);
 wireReturn(id);
 wireWipe(id);
 wireHostUpdates(id);
@@ -167,7 +167,9 @@ async function showAnswer() {
   merge(place.firstElementChild, await fragment("GET", `/api/hosts/${id}/answer`));
 }
 
-byId("answer").addEventListener("toggle", showAnswer);
+// This event does not bubble.
+main.addEventListener("toggle", ({ target }) => target.id === "answer" && showAnswer(), true);
+showAnswer();
 follow(({ event, host_id: host }) => host === id && event === "host.configured" && showAnswer());
 
 // Links from elsewhere open the dialog at once.

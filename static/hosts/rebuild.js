@@ -32,7 +32,9 @@ export function wireRebuild(id) {
     }
   }
 
-  byId("open-rebuild").addEventListener("click", () => {
+  // The button moves into the menu when the host has a system.
+  byId("main").addEventListener("click", ({ target }) => {
+    if (!target.closest("#open-rebuild")) return;
     choices = { restore: byId("rebuild-restore")?.value ?? dialog.dataset.restore };
     choices.back_up_guests = byId("rebuild-back-up")?.checked;
     if (dialog.dataset.drain) Object.assign(choices, { drain: true, restart_guests: true });

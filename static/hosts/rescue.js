@@ -18,11 +18,21 @@ function requestOf(form) {
   return request;
 }
 
+// The button in a guest's row leaves out all others, except the servers that it needs.
+function requestOfRow(button) {
+  const targets = JSON.parse(button.dataset.targets);
+  return {
+    leave_out: JSON.parse(button.closest("[data-guests]").dataset.guests).filter((vmid) => !(vmid in targets)),
+    guests: Object.entries(targets).map(([vmid, target]) => ({ vmid: Number(vmid), target })),
+  };
+}
+
 export function wireRescue(id) {
   const path = `/api/hosts/${id}/rescue`;
   const form = () => byId("rescue-form");
   const blank = form().cloneNode(true);
   let plans = 0;
+  let first = {};
 
   function withhold(message, verdict) {
     byId("rescue-go").disabled = true;
@@ -34,7 +44,8 @@ export function wireRescue(id) {
     const mine = ++plans;
     withhold("Planning…", "");
     try {
-      const html = await fragment("POST", `${path}?dry_run=true`, requestOf(form()));
+      const request = form().querySelector("[data-vmid]") ? requestOf(form()) : { ...requestOf(form()), ...first };
+      const html = await fragment("POST", `${path}?dry_run=true`, request);
       // Only the last plan counts, in whatever order they arrive.
       if (mine === plans) merge(form(), html);
     } catch (problem) {
@@ -49,6 +60,7 @@ export function wireRescue(id) {
       // No choice and no consent outlasts the dialog.
       form().replaceWith(blank.cloneNode(true));
       byId("rescue-title").focus();
+      first = opens.dataset.targets ? requestOfRow(opens) : {};
     }
     if (opens || target.closest("#rescue-again")) plan();
   });

@@ -56,3 +56,9 @@ def choose(page: Page, action: str) -> None:
     """From the menu of a host."""
     page.locator("#more summary").click()
     page.locator("#more").get_by_role("button", name=action).click()
+
+
+def open_rebuild(page: Page) -> None:
+    """By its anchor. The button of a registered host moves into the menu once it is seen as a node."""
+    page.evaluate("location.hash = '#rebuild'")
+    expect(page.locator("#rebuild-dialog")).to_be_visible()

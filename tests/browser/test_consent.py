@@ -3,7 +3,7 @@
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
-from browser.pages import open_page
+from browser.pages import open_page, open_rebuild
 from deploy.lab.cluster.state import Guest, ReplicationJob, Storage
 
 
@@ -29,7 +29,7 @@ def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
         consent = page.get_by_label("accept that ZFS replication")
 
         open_page(page, f"/hosts/{host['id']}")
-        page.locator("#open-rebuild").click()
+        open_rebuild(page)
         expect(page.locator("#verdict")).to_have_attribute("data-verdict", "blocked")
         page.get_by_label("go through a backup: 101").check()
         expect(page.get_by_label("Storage for their backups", exact=True)).to_have_value("attic")

@@ -3,7 +3,7 @@
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
-from browser.pages import choose, open_page
+from browser.pages import choose, open_page, open_rebuild
 from deploy.lab.cluster.state import Guest
 
 
@@ -25,7 +25,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
         dialog, go = page.get_by_role("dialog"), page.locator("#rebuild-go")
 
         # A container must restart to move. Overriding that would give it up.
-        page.locator("#open-rebuild").click()
+        open_rebuild(page)
         expect(dialog.get_by_label("Migrate its guests")).to_be_checked()
         expect(dialog.get_by_label("Migrate its guests")).to_be_in_viewport()
         expect(page.locator("#rebuild-plan")).to_contain_text("pve3 leaves the cluster")
@@ -46,7 +46,7 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
         page.locator("#rebuild-lost").get_by_label("100 files").check()
         assert is_valid(dialog)
         page.keyboard.press("Escape")
-        page.locator("#open-rebuild").click()
+        open_rebuild(page)
         expect(page.locator("#rebuild-lost")).to_have_count(0)
         expect(dialog.get_by_label("Migrate its guests")).to_be_checked()
 

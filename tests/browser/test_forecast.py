@@ -35,7 +35,11 @@ def test_a_volume_is_marked_and_the_sheet_fits_one_page(tmp_path, visit, screens
         open_page(page, "/recovery/sheet")
         template = environment().get_template("recovery/sheet.html")
         full = template.render(
-            layout="fragment.html", unsaved="", problem="", sheet=recovery_sheet(cluster(homelab()))
+            layout="fragment.html",
+            unsaved="",
+            problem="",
+            navigation=(),
+            sheet=recovery_sheet(cluster(homelab())),
         )
         page.locator("#main").evaluate("(main, html) => { main.outerHTML = html; }", full)
         for paper in ("A4", "Letter"):

@@ -4,7 +4,7 @@ import pytest
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
-from browser.pages import open_page
+from browser.pages import choose, open_page
 
 
 @pytest.fixture
@@ -28,9 +28,10 @@ def test_a_failed_step_is_repeated_and_dismissed(lab, page, screenshots):
 
     open_page(page, f"/hosts/{host['id']}")
     expect(page.locator("#leftovers")).to_contain_text("no-such-package")
+    page.locator("#leftovers summary").click()
     page.locator("#leftovers").get_by_role("button", name="Dismiss").click()
     expect(page.locator("#leftovers")).to_have_count(0)
-    page.locator("#open-rebuild").click()
+    choose(page, "Rebuild…")
     page.locator("#planned-steps summary").click()
     expect(page.locator("#planned-steps")).to_contain_text("Leave the cluster")
     assert machine.wipes() == 1

@@ -3,7 +3,7 @@
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
-from browser.pages import open_page
+from browser.pages import open_page, open_rebuild
 from fake_root import FakeRoot
 
 
@@ -17,7 +17,7 @@ def test_the_lists_follow_the_choice(tmp_path, visit):
         lab.do(lab.world.power_on_member, machine)
         page = visit(lab)
         open_page(page, f"/hosts/{host['id']}")
-        page.locator("#open-rebuild").click()
+        open_rebuild(page)
         back, lost = page.locator("[data-list=comes_back]"), page.locator("[data-list=lost]")
         expect(back).to_contain_text("<b>job")
         expect(lost).to_contain_text("ISO images (2 KiB)")

@@ -11,6 +11,7 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, OperationOptions
 from provd.domain.rescue.home import ReturnOrders, Spare
+from provd.domain.text.wording import guest_label, listed
 from provd.operations.going_home import record
 from provd.operations.kinds.homecoming import resolved
 from provd.preflight.going_home.look import Look, look_at
@@ -74,14 +75,14 @@ def online_nodes(parts: Parts) -> set[str]:
     return {one.name.lower() for one in cluster.nodes if one.online} if cluster is not None else set()
 
 
-def return_card(parts: Parts, host: Host) -> dict[str, int]:
+def return_card(parts: Parts, host: Host) -> dict[str, object]:
     """Empty: the page of the host offers no return."""
     read = parts.store.read
     if host.id not in parts.store.read_cached(rescued.hosts) or host.hostname not in online_nodes(parts):
         return {}
-    return read(
-        lambda db: {"guests": len(rescued.of(db, host.id)), "volumes": len(rescued.spares(db, host.id))}
-    )
+    guests, spares = read(lambda db: (rescued.of(db, host.id), rescued.spares(db, host.id)))
+    names = listed([guest_label(one.vmid, one.name) for one in guests.values()])
+    return {"guests": len(guests), "names": names, "volumes": len(spares)}
 
 
 async def _plan(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:

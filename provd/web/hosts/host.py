@@ -5,9 +5,7 @@ from collections.abc import Sequence
 from attrs import evolve
 from quart import Blueprint, Response
 
-from provd.domain.cluster.residents import whereabouts
 from provd.domain.errors import NotFound
-from provd.domain.health import Contact
 from provd.domain.hosts import Discovery, Host, HostId, LocalBoot
 from provd.domain.installation.install_plan import InstallPlan
 from provd.domain.installation.products import Product
@@ -34,6 +32,7 @@ from provd.web.hosts.host_status import Facts, blocked, outlook
 from provd.web.hosts.host_views import delay_of, lacks_password, needs_password, one_host
 from provd.web.hosts.machine_questions import questions
 from provd.web.hosts.move import move_view
+from provd.web.hosts.outage import cost_of, outage_of
 from provd.web.hosts.removal import ends_replacement, forgets
 from provd.web.hosts.running_system import running_system
 from provd.web.hosts.snapshots import snapshots_view
@@ -89,8 +88,8 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             leftovers=leftovers_view(parts, host),
             going_home=return_card(parts, host),
             guest_tasks=guest_tasks_view(parts, host),
-            whereabouts=_guests_if_offline(parts, host) if facts.running is None else None,
-            is_rescued=_is_rescued(parts, host),
+            outage=outage_of(parts, host, facts.running),
+            cost=cost_of(parts, host),
             forgets=forgets(parts, host),
             ends_replacement=ends_replacement(parts, host),
             move=move_view(parts, host),
@@ -133,22 +132,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         )
 
     return routes
-
-
-def _guests_if_offline(parts: Parts, host: Host) -> str | None:
-    """Where they are. None: no other node says that it is offline, or its maintenance explains that."""
-    report = parts.node_watch.reports().get(host.hostname)
-    if report is None or report.reading.contact is not Contact.OFFLINE or not report.health.is_trouble:
-        return None
-    return whereabouts(report.reading.guests)
-
-
-def _is_rescued(parts: Parts, host: Host) -> bool:
-    """All its guests are on other nodes, and those need no lower votes."""
-    report = parts.node_watch.reports().get(host.hostname)
-    if report is None or not report.reading.guests:
-        return False
-    return bool(report.reading.quorate) and not any(one.is_down for one in report.reading.guests)
 
 
 def as_shown(parts: Parts, host: Host) -> Host:

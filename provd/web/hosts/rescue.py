@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Annotated, TypedDict
 
-from quart import Blueprint, Response, g
+from quart import Blueprint, Response, g, request
 
 from provd.domain.checks import Result
 from provd.domain.hosts import HostId
@@ -13,6 +13,7 @@ from provd.domain.text.labels import check_words
 from provd.domain.text.wording import age, counted, guest_label, listed
 from provd.preflight.view import PreflightCheckView, preflight_check_view
 from provd.web.daemon_parts import Parts
+from provd.web.hosts.outage_rows import obstacles, planned_rows
 from provd.web.http.endpoints import Accepted, endpoint
 from provd.web.json_views import OperationView, Time, operation_view, rfc3339
 from provd.web.rendering import fragment, wants_fragment
@@ -172,6 +173,21 @@ def _guest_view(guest: PlannedGuest, at: datetime) -> PlannedGuestView:
     }
 
 
+def _as_rows(parts: Parts, plan: RescuePlan) -> Response:
+    """For the page of the dead node."""
+    report, blocking = parts.node_watch.reports().get(plan.node.lower()), obstacles(plan)
+    has_choices = any(
+        one.target or one.needs_overcommit or (one.stays_behind and one.backups) for one in plan.guests
+    )
+    return fragment(
+        "hosts/host/outage-plan.html",
+        rows=planned_rows(plan, report.reading.guests if report is not None else ()),
+        vmids=[one.vmid for one in plan.guests],
+        obstacles=[preflight_check_view(one) for one in blocking],
+        is_idle=not (has_choices or plan.lowers_votes or blocking),
+    )
+
+
 def add_routes(api: Blueprint, parts: Parts) -> None:
     @api.post("/hosts/<id:host_id>/rescue")
     @endpoint
@@ -187,6 +203,8 @@ def add_routes(api: Blueprint, parts: Parts) -> None:
             operation, _ = await parts.rescues.start(host_id, body, g.actor)
             return Accepted(operation_view(operation), f"/api/operations/{operation.id}")
         plan = await parts.rescues.plan(host_id, body)
+        if request.headers.get("X-Fragment") == "rows":
+            return _as_rows(parts, plan)
         view = rescue_view(plan)
         if not wants_fragment():
             return view

@@ -3,10 +3,12 @@
 from quart import Blueprint, Response, request
 
 from provd.domain.activity import Level
+from provd.domain.cluster.update_results import RECORDED_KINDS
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
 from provd.progress.lateness import ON_TIME
 from provd.store import activity, operations
+from provd.store.cluster import update_results
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.host import note_of
 from provd.web.hosts.host_views import delay_of, needs_password, one_host
@@ -40,6 +42,9 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return page.draw(
             **progress(parts, operation),
             operation=operation_view(operation),
+            update_result=read(lambda db: update_results.of(db, operation.id))
+            if operation.kind in RECORDED_KINDS and not operation.active
+            else None,
             machines=questions(parts, host.id) if host is not None and operation.active else (),
             erases=operation.active and parts.sequencer.will_erase(operation),
             host=one_host(parts, host) if host is not None else None,

@@ -11,6 +11,7 @@ from provd.domain.health import Contact
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome, Traits
+from provd.domain.text.wording import guest_label, listed
 from provd.profile.restore import compare
 from provd.progress.failures import explain, with_erased
 from provd.progress.timeline import MILESTONES
@@ -25,6 +26,7 @@ from provd.web.hosts.host_views import lacks_password
 from provd.web.operations.installer_log import installer_log_view
 from provd.web.operations.leftovers import leftovers_view
 from provd.web.operations.operation_steps import StepView, phases
+from provd.web.operations.result import Result, result_of
 from provd.web.operations.selftests import selftest_view
 from provd.web.operations.system_disks import system_disks_view
 from provd.web.operations.wipe import certificate
@@ -45,13 +47,15 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     newer = latest[0].id if latest and latest[0].id != operation.id else None
     installer = installer_log_view(parts.store, operation)
     is_done = operation.outcome is Outcome.DONE
+    rows, guests = parts.sequencer.rows(operation), read(lambda db: _guests(db, operation))
     return {
+        "result": result_of(operation, rows) or _partly_rescued(operation, guests),
         "installer": installer,
         "leftovers": leftovers_view(parts, host) if host is not None and newer is None else None,
         "guest_tasks": guest_tasks_view(parts, host) if host and not newer and not operation.active else None,
         "going_home": return_card(parts, host) if host and not newer and is_done else {},
-        "guest_progress": read(lambda db: _guests(db, operation)),
-        "steps": phases(operation, parts.sequencer.rows(operation)),
+        "guest_progress": guests,
+        "steps": phases(operation, rows),
         "selftest": read(lambda db: selftest_view(db, selftests.get(db, operation.id)))
         if operation.kind is Kind.SELFTEST
         else None,
@@ -134,6 +138,17 @@ def _guests(db: Db, operation: Operation) -> list[GuestProgressView]:
         }
         for one in found
     ]
+
+
+def _partly_rescued(operation: Operation, guests: Sequence[GuestProgressView]) -> Result | None:
+    """A rescue counts as failed even if only those guests stay behind for which its plan had no place."""
+    left = [one for one in guests if one["stage"] is not GuestStage.DONE]
+    if operation.kind is not Kind.GUESTS or operation.outcome is not Outcome.FAILED:
+        return None
+    if len(left) in (0, len(guests)) or any(one["node"] for one in left):
+        return None
+    names = listed([guest_label(one["vmid"], one["name"]) for one in left])
+    return Result(f"Guests rescued: {len(guests) - len(left)} of {len(guests)}", [f"Not rescued: {names}."])
 
 
 def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]:

@@ -5,11 +5,12 @@ from hashlib import blake2b
 
 from quart import Blueprint, Response
 
-from provd.domain.forecast.gaps import NOT_YET, gaps_of, risk_of
+from provd.domain.forecast.gaps import NOT_YET, gaps_of
 from provd.store import hosts
 from provd.store.database import now
 from provd.web.daemon_parts import Parts
 from provd.web.recovery.rows import node_rows
+from provd.web.recovery.stakes import stakes
 from provd.web.rendering import Pages
 from provd.web.service.recovery import recovery_view
 
@@ -22,8 +23,10 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         page = pages.open("recovery/recovery.html")
         forecasts, recovered = parts.forecasts.current(), parts.recovery.copies.state.recovered_at
         gaps = gaps_of(forecasts)
+        nodes = node_rows(forecasts, gaps)
         return page.draw(
-            nodes=node_rows(forecasts, gaps),
+            nodes=nodes,
+            stakes=stakes(nodes),
             # An anchor stays the same when other gaps close, so that open folds stay with their gap.
             gaps={one: _anchor(one.name, one.subject, one.message, one.advice, *one.nodes) for one in gaps},
             checked_at=max((one.at for one in forecasts if one.scenarios), default=None),
@@ -35,10 +38,6 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         )
 
     return routes
-
-
-def nodes_at_risk(parts: Parts) -> int:
-    return sum(risk_of(one) is not None for one in parts.forecasts.current())
 
 
 def _anchor(*texts: str) -> str:

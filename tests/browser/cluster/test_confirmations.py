@@ -3,7 +3,7 @@
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
-from browser.pages import choose, open_page
+from browser.pages import choose, open_page, open_rebuild
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.packages import KERNEL, offer_updates
 
@@ -40,13 +40,13 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
             page.keyboard.press("Escape")
 
         open_page(page, f"/hosts/{host['id']}")
-        page.locator("#open-rebuild").click()
+        open_rebuild(page)
         is_short("Erase and")
         page.get_by_role("button", name="Update…").click()
         is_short("Update")
         choose(page, "Maintenance…")
         is_short("Start maintenance")
-        open_page(page, "/cluster")
+        open_page(page, "/updates")
         page.get_by_role("button", name="Update the cluster…").click()
         is_short("Update the cluster")
 
@@ -55,7 +55,7 @@ def test_the_confirmations_for_a_node_with_a_container(tmp_path, visit):
             state.ha_resources.append(HaResource(sid="ct:101", node="pve3"))
         lab.call("PATCH", f"/api/hosts/{host['id']}", {"options": {"filesystem": "xfs"}})
         open_page(page, f"/hosts/{host['id']}")
-        page.locator("#open-rebuild").click()
+        open_rebuild(page)
         for text in (
             "HA restarts these to migrate them: 101 files",
             "xfs instead of ext4",

@@ -78,7 +78,7 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         assert lost["message"] in refusal["detail"]
         await world.call("POST", "/api/cluster")
         page = (await world.client.get("/hosts/1")).text
-        assert ("Rescue its guests" in page, "from DHCP" in page) == (True, False)
+        assert ('id="open-rescue"' in page, "from DHCP" in page) == (True, False)
         for words in ((), ("--restore", "102", "-y"), ("--restore-guest", "102", "-y")):
             said = await provd("host", "guests", "pve3", *words, config=world.lab.configuration)
             assert "provd host rescue pve3" in " ".join(said.err.split())

@@ -133,3 +133,25 @@ async def test_a_viewer_reads_the_page_and_the_sheet_without_buttons(tmp_path):
 )
 def test_all_bars_have_one_scale(hours, expected):
     assert bar(AT - timedelta(hours=hours), AT) == expected
+
+
+@pytest.mark.parametrize(
+    ("results", "answer"),
+    [
+        (homelab(), "If a node died tonight, you could lose “test” (113), and part of “photos” (112)."),
+        (homelab()[:1], "If your node died tonight, you would lose no guest. Changes since the last copy"),
+        ([homelab()[0], evolve(homelab()[1], problem="x")], "cannot tell what you would lose with pve2."),
+        ([node("pve1", guest(100, "a", Origin.UNKNOWN))], "cannot tell whether “a” (100) would come back."),
+    ],
+)
+async def test_the_first_sentence_names_what_would_be_lost(show, results, answer):
+    text = (await show(results)).text
+    assert answer in text
+    assert ("lose no guest" in text) == ("lose no guest" in answer)
+
+
+async def test_many_safe_nodes_share_one_row(show):
+    page = await show([*homelab(), *(node(f"pve{number}") for number in range(4, 31))])
+    rows = [one["id"] for _, one in page.elements if one.get("class") == "case"]
+    assert (rows[:2], rows[-1], len(rows)) == (["node-pve3", "other-nodes"], "provd", 32)
+    assert "29 other nodes are not at risk" in page.text
