@@ -140,7 +140,7 @@ def news_of(line: Activity, operation: Operation | None, dashboard_url: str) -> 
     if operation is not None and topic is not Topic.HARDWARE:  # which the host's page shows
         path = f"/ops/{operation.id}"
     elif line.event in (Event.CLUSTER_RENEWAL_DONE, Event.CLUSTER_RENEWAL_PAUSED, *CLUSTER_TITLES):
-        path = "/cluster"
+        path = "/updates" if line.event in CLUSTER_TITLES or rolled is not Kind.REBUILD else "/cluster"
     elif line.event.startswith(("recovery.", "forecast.")):
         path = "/recovery"
     elif line.event.startswith("concern."):

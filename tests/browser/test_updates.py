@@ -24,7 +24,7 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         open_page(page, "/updates")
         page.get_by_role("button", name="Check for updates").click()
         expect(page.locator("#updates")).to_contain_text("<b>tool")
-        expect(page.locator("[data-part=guests]")).to_have_text("guest100 restarts")
+        expect(page.locator("[data-part=guests]")).to_have_text("Guests: guest100 restarts")
         screenshots.look(page, "cluster-updates")
         page.get_by_role("button", name="Update the cluster…").click()
         expect(page.locator("#update-verdict")).to_contain_text("OK")
@@ -39,7 +39,8 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         page.get_by_label("Restart if the updates need it").uncheck()
         page.locator("#update-go").click()
         expect(page.locator("#updates")).to_contain_text("Restart due")
-        expect(page.locator("#history")).to_contain_text("<b>tool")
+        page.get_by_role("link", name="See what it changed").click()
+        expect(page.locator("#history").get_by_text("<b>tool")).to_be_in_viewport()
         screenshots.look(page, "updates-history")
 
         open_page(page, f"/hosts/{host['id']}")

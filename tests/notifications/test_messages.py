@@ -110,9 +110,9 @@ def test_one_event(one: News, title: str, text: str, path: str) -> None:
         (Event.CLUSTER_UPDATES_PENDING, "…", "updates", "Updates are pending"),
     ],
 )
-def test_events_of_the_cluster_lead_to_its_page(event: Event, message: str, topic: str, title: str) -> None:
+def test_events_of_updates_lead_to_their_page(event: Event, message: str, topic: str, title: str) -> None:
     one = news_of(Activity(id=1, at=NOW, event=event, message=message), None, URL)
-    assert (one.topic, one.title, one.url) == (topic, title, f"{URL}/cluster")
+    assert (one.topic, one.title, one.url) == (topic, title, f"{URL}/updates")
     assert message_of([one, one], 0, URL).title.startswith("provd: 2 ")
 
 

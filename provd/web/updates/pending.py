@@ -189,4 +189,4 @@ def guest_words(plan: GuestPlan | str) -> str:
         for guests, one, many in groups
         if guests
     ]
-    return " · ".join(said) or "No guest is interrupted"
+    return f"Guests: {' · '.join(said)}" if said else "No guest is interrupted"

@@ -17,7 +17,8 @@ def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
         lab.do(lab.world.power_on_member, machine)
         lab.call("POST", "/api/cluster")
         page = visit(lab)
-        open_page(page, "/updates")
+        page.goto("/cluster#schedule", wait_until="commit")  # Released notifications have this link.
+        page.wait_for_url("**/updates#schedule")
         card = page.locator("#schedule")
         card.get_by_role("button", name="Set a schedule").click()
         page.locator("#schedule-week").select_option("last")

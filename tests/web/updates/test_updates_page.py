@@ -92,7 +92,7 @@ def test_each_guest_of_a_plan_is_named_once():
     a, b, c, d, e = (Guest(vmid=1, kind="qemu", node="pve1", name=name, status="running") for name in "abcde")
     moves = [Placement(a, Way.MOVES), Placement(evolve(b, kind="lxc"), Way.MOVES), Placement(c, Way.STAYS)]
     assert guest_words(GuestPlan(moves=moves, shut_down=[d], busy=[e])) == (
-        "c cannot migrate · d must shut down · b restarts · a migrates live · e is busy with a task"
+        "Guests: c cannot migrate · d must shut down · b restarts · a migrates live · e is busy with a task"
     )
 
 
