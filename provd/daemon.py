@@ -143,6 +143,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         services.start_soon(running, "the lock-out of the former provd", parts.recovery.handover.serve)
         services.start_soon(running, "the check for a takeover", parts.recovery.copies.lockout.serve)
         services.start_soon(running, "the schedule of updates", parts.update_scheduler.serve)
+        services.start_soon(running, "the preview of restarts", parts.restart_previews.serve)
         services.start_soon(running, "the clean-up of test machines", parts.selftest_machines.serve)
         announce = partial(pending_updates.serve, parts.fleet, parts.pending_updates.members)
         services.start_soon(running, "the notification of pending updates", announce)

@@ -23,7 +23,7 @@ def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
         card.get_by_role("button", name="Set a schedule").click()
         page.locator("#schedule-week").select_option("last")
         page.locator("#schedule-weekday").select_option("friday")
-        page.get_by_label("may be shut down").last.check()
+        page.get_by_role("dialog").get_by_label("may be shut down").check()
         page.locator("#schedule-window").fill("22:00-06:00")
         page.locator("#schedule-timezone").fill("Asia/Tokyo")
         page.get_by_role("button", name="Save the schedule").click()

@@ -145,6 +145,7 @@ async def test_the_last_update_is_open_and_failures_stay(parts):
     assert "before the turn of pve2" in page.text
     for words in (f"{OLD} → {NEW}", "9.1.1 → 9.1.4", "files was off for 40 s", "/etc/lvm/lvm.conf"):
         assert words in page.text
+        assert words in (await look(parts, "/ops/2")).text
 
 
 async def test_the_filter_shows_only_that_package(parts):
