@@ -14,7 +14,7 @@ server:
   #allowed_hosts: [provd.example.org]
   # Address and port for the download of installer files (plain HTTP).
   #image_listen: 0.0.0.0:8081
-  # The URL of these files for machines, for example of a cache (deploy/docs/image-cache.md). Default: the host of
+  # The URL of these files for machines, for example of a cache (deploy/docs/network-boot.md). Default: the host of
   # public_url.
   #image_url: ""
 

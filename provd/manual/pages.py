@@ -16,8 +16,11 @@ MERGED: dict[str, str] = {
     "backups": "recovery",
     "final-backup": "guests#guests-that-go-through-a-backup",
     "going-home": "rescue#return-the-guests",
+    "image-cache": "network-boot#an-http-cache-for-images",
+    "next-boot": "updates",
     "rebuild-details": "rebuild",
     "replace-details": "replace",
+    "update-details": "updates",
 }
 """The names of former pages, and the `page` or `page#anchor` that has their subject."""
 
