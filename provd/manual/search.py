@@ -16,6 +16,8 @@ MOST_MATCHES = 15
 EXCERPT_WORDS = 36
 ABOUT_THE_PROJECT = (START, "benchmarks", "changelog", "development", "tested")
 """These pages mention every subject, so they rank below those that explain one."""
+QUESTION_WORDS = "am can did do does how I me my should what when where which why"
+"""They are rare in a manual, but say nothing about the subject."""
 
 
 @frozen
@@ -39,7 +41,8 @@ class Match:
 def search(query: str) -> list[Match]:
     """The best come first. Rare words count most, so that a whole question works too."""
     sections = _sections()
-    counts = {stem: sum(stem in one.weights for one in sections) for stem in _stems(query)}
+    stems = [one for one in _stems(query) if one not in _stems(QUESTION_WORDS)] or _stems(query)
+    counts = {stem: sum(stem in one.weights for one in sections) for stem in stems}
     rarity = {stem: math.log(1 + len(sections) / count) for stem, count in counts.items() if count}
 
     def score(section: Section) -> float:
