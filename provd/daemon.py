@@ -44,6 +44,7 @@ from provd.store.retry import until_available
 from provd.store.run_marker import Doubt, RunMarker, runtime_dir
 from provd.system import certificate, local_socket, systemd
 from provd.system.http_client import open_client
+from provd.web import extension
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
 from provd.web.hosts.health import findings_of
@@ -148,6 +149,7 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         announce = partial(pending_updates.serve, parts.fleet, parts.pending_updates.members)
         services.start_soon(running, "the notification of pending updates", announce)
         app = create_app(parts)
+        extension.install(app, environ)
         web = on_copies(partial(server.serve, app, tls=tls), listeners.web)
         await services.start(serving, "the web server", web)
         commands = on_copies(partial(server.serve, app), [listeners.commands])

@@ -74,6 +74,7 @@ class Ports:
     images: int
     """provd's port for its own images."""
     plugs: int = 0
+    phone: int = 0
 
 
 @frozen(kw_only=True)
@@ -107,16 +108,25 @@ class Lab:
         """For provd's PATH."""
         return self.directory / "programs"
 
+    @property
+    def is_connected(self) -> bool:
+        """Whether provd knows members of the cluster from the start."""
+        return any(spec.register and spec.hostname for spec in self.specs)
+
     def machine(self, spec: LabMachine, *, pace: float, say: Callable[[str], None] | None) -> Machine:
         parts = {"nuc": nuc, "gpu-node": _tower}[spec.server_type]
+        directory = self.directory / "machines" / spec.mac.replace(":", "-")
+        hardware = _with_swapped_disks(parts(spec.mac, spec.ip), directory)
+        if spec.router:
+            hardware = evolve(hardware, lease=evolve(hardware.lease, gateway=spec.router, dns=spec.router))
         return Machine(
             mac=spec.mac,
             ip=spec.ip,
             ssh_port=self.ports.ssh,
-            directory=self.directory / "machines" / spec.mac.replace(":", "-"),
+            directory=directory,
             public_url=self.public_url,
             cluster_dir=self.cluster_dir,
-            hardware=parts(spec.mac, spec.ip),
+            hardware=hardware,
             faults=Faults(memory_fails=spec.memory_fails),
             pace=pace,
             on_event=say,
@@ -163,6 +173,7 @@ def prepare(
     specs: tuple[LabMachine, ...] = MACHINES,
     trusted: bool = True,
     own_images: bool = False,
+    cluster_name: str = "lab",
 ) -> Lab:
     """Create a lab for provd on 127.0.0.1 and `port`. Raises FileExistsError if there already is one.
 
@@ -180,6 +191,7 @@ def prepare(
     if clustered:
         cluster = Cluster.create(
             lab.cluster_dir,
+            name=cluster_name,
             first_node="pve1" if members else None,
             ip=CLUSTER_IP,
             api_port=lab.ports.api,
@@ -260,7 +272,6 @@ def add_life(cluster: Cluster) -> None:
         state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
         state.ha_rules.append(HaRule(rule="dns-stays", nodes=["pve1:2", "pve2"], resources=["vm:100"]))
         state.storages += [
-            Storage(storage="local", content="iso,vztmpl,backup"),
             Storage(storage="local-lvm", type="lvmthin"),
             Storage(storage="nas", type="nfs", content="images,backup", shared=True),
         ]
@@ -303,6 +314,7 @@ def _free_ports(daemon: int) -> Ports:
         ssh=free_port(),
         images=free_port(),
         plugs=free_port(),
+        phone=free_port(),
     )
 
 
@@ -392,6 +404,23 @@ async def serve_files(
     config.errorlog = None
     config.accesslog = None
     await serve(app, config, task_status=task_status)
+
+
+def swap_system_disks(machine: Machine) -> None:
+    """Put blank disks into a machine that is off. It still has them when the lab resumes."""
+    assert machine.hardware is not None
+    for disk in [one for one in machine.hardware.disks if machine.holds_system(one)]:
+        serial = f"S6B0NX{random.randrange(10**8):08}"
+        machine.replace_disk(disk.slot, serial=serial)
+        (machine.directory / f"{disk.slot}.serial").write_text(serial)
+
+
+def _with_swapped_disks(hardware: Hardware, directory: Path) -> Hardware:
+    new = {file.stem: file.read_text() for file in directory.glob("*.serial")}
+    disks = (
+        evolve(one, serial=new[one.slot], wwn=None) if one.slot in new else one for one in hardware.disks
+    )
+    return evolve(hardware, disks=tuple(disks))
 
 
 def _tower(mac: str, ip: str) -> Hardware:

@@ -19,6 +19,8 @@ class LabMachine:
     """After its first installation."""
     plug: bool = False
     """provd switches it on and off with a smart plug, and the operator leaves it alone."""
+    router: str = ""
+    """Its gateway and name server. Empty: the first address of its subnet, which pve1 has too."""
 
 
 MACHINES = (

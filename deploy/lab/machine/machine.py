@@ -154,7 +154,7 @@ class Machine:
         assert self.hardware is not None
         [old] = (disk for disk in self.hardware.disks if disk.slot == slot)
         self._lose_volumes(old)
-        if self._holds_system(old):
+        if self.holds_system(old):
             self._remove_system()
         shutil.rmtree(self.directory / "disks" / slot, ignore_errors=True)
         disks = (
@@ -252,12 +252,12 @@ class Machine:
             self._say("provd refused this machine")
         return None
 
-    def _holds_system(self, disk: Disk) -> bool:
+    def holds_system(self, disk: Disk) -> bool:
         return self.has_system and disk.slot in json.loads(self._bootable.read_text())["disks"]
 
     def _signatures(self, disk: Disk) -> list[str]:
         """What blkid finds on it. `data_disks` writes the files."""
-        if self._holds_system(disk):
+        if self.holds_system(disk):
             return ["partitions", "vfat", "LVM2_member pve"]
         data = self.directory / "disks" / disk.slot
         if not data.exists():
@@ -266,7 +266,7 @@ class Machine:
 
     def _erase(self, disk: Disk) -> None:
         self._lose_volumes(disk)
-        if self._holds_system(disk):
+        if self.holds_system(disk):
             self._remove_system()
         counter = self.directory / "disks" / f"{disk.slot}.wipes"
         counter.parent.mkdir(exist_ok=True)

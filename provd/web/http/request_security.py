@@ -156,6 +156,7 @@ ROUTES = (
     RouteClass(r"/hosts/{}/files", Plane.OPERATOR, 0, read=Role.ADMIN, page=True, secrets=True),
     RouteClass(r"/api/hosts/apply", Plane.OPERATOR, 1024 * KIB, Body.JSON),
     RouteClass(r"/api/.+", Plane.OPERATOR, 64 * KIB, Body.JSON),
+    RouteClass(r"/extension/.+", Plane.OPERATOR, 0),
     RouteClass(r"/events|/metrics", Plane.OPERATOR, 0),
     RouteClass(r"/access|/settings", Plane.OPERATOR, 0, read=Role.ADMIN, page=True),
     RouteClass(

@@ -1,0 +1,121 @@
+"""Chooses the next step of the tour from the present state, so a visitor may do things in any order."""
+
+from enum import StrEnum
+
+from attrs import evolve, frozen
+
+from provd.domain.operations import Kind, kind_words
+
+MORTAL = "pve3"
+
+
+class Wish(StrEnum):
+    """What only the simulator can do for a visitor."""
+
+    DIE = "die"
+    SET_UP = "set-up"
+
+
+@frozen
+class Step:
+    text: str
+    link: str = ""
+    href: str = ""
+    button: str = ""
+    wish: str = ""
+
+
+@frozen(kw_only=True)
+class Operation:
+    id: int
+    kind: str
+    hostname: str
+    outcome: str | None
+    """None: it is active."""
+
+
+@frozen(kw_only=True)
+class Facts:
+    """Unless a field says otherwise, it is about `MORTAL`."""
+
+    page: str
+    """Empty: it is not a host of provd."""
+    is_dead: bool = False
+    is_missed: bool = False
+    """provd shows it as offline."""
+    down: tuple[str, ...] = ()
+    """Its guests that do not run, and can come back."""
+    gone: tuple[str, ...] = ()
+    awaits_guests: bool = False
+    operations: tuple[Operation, ...] = ()
+    """Of all hosts, newest first."""
+    rollout: str = ""
+    """The kind of an unfinished one."""
+    is_cluster_whole: bool = True
+    has_updates: bool = False
+    """On any node."""
+    has_discovered: bool = False
+
+
+def next_step(facts: Facts) -> Step:
+    active = [one for one in facts.operations if one.outcome is None]
+    if facts.page and facts.is_dead and all(one.hostname != MORTAL for one in active):
+        return _while_dead(facts)
+    if facts.rollout:
+        page = "/updates" if facts.rollout == Kind.UPDATE else "/cluster"
+        return Step(f"The {kind_words(facts.rollout)} of the cluster is not finished yet.", "Follow it", page)
+    if active:
+        text = f"The {kind_words(active[0].kind)} of {active[0].hostname} is under way."
+        return Step(text, "Follow it", f"/ops/{active[0].id}")
+    last = next(iter(facts.operations), None)
+    if last and last.outcome != "done" and not facts.is_cluster_whole:
+        text = f"The {kind_words(last.kind)} of {last.hostname} did not finish."
+        return Step(text, "See what to do", f"/ops/{last.id}")
+    if not facts.page:
+        return Step(f"The tour needs {MORTAL}. Start a new demo to take it.")
+    if not facts.is_cluster_whole:
+        return Step("The tour goes on when three nodes are in service.", "Show the nodes", "/")
+    return _after_death(facts) or evolve(_suggestion(facts), button=f"Let {MORTAL} die", wish=Wish.DIE)
+
+
+def _while_dead(facts: Facts) -> Step:
+    if not facts.is_missed:
+        return Step(f"The disk of {MORTAL} has died. provd is about to notice.")
+    if facts.down:
+        text = f"{MORTAL} is dead. Get {_names(facts.down)} running on the other nodes."
+        text += f" Leave {_names(facts.gone)} out: it has no copy." if facts.gone else ""
+        return Step(text, "Rescue its guests", facts.page)
+    text = f"All guests run again, except {_names(facts.gone)} with no backup. " if facts.gone else ""
+    text += f"{MORTAL} now has a new, blank disk."
+    return Step(text, f"Bring {MORTAL} back", f"{facts.page}#replace")
+
+
+def _after_death(facts: Facts) -> Step | None:
+    if facts.awaits_guests:
+        return Step(f"{MORTAL} is back, with its settings.", "Return the guests", f"{facts.page}#return")
+    if facts.down:
+        text = f"{MORTAL} is back. Get {_names(facts.down)} running."
+        return Step(text, "Show the guests", f"{facts.page}#guest-tasks")
+    if facts.gone:
+        names = _names(facts.gone)
+        text = f"Only {names} is lost, as the forecast said."
+        return Step(text, button=f"Set {names} up again", wish=Wish.SET_UP)
+    return None
+
+
+def _suggestion(facts: Facts) -> Step:
+    done = {(one.kind, one.hostname) for one in facts.operations if one.outcome == "done"}
+    if (Kind.REPLACE, MORTAL) not in done:
+        return Step("What would you lose if a node died tonight?", "See the forecast", "/recovery")
+    if facts.has_updates:
+        return Step("Next, update the cluster, one node at a time.", "See the updates", "/updates")
+    if (Kind.REBUILD, MORTAL) not in done:
+        text = "Next, reinstall a node while its guests keep running."
+        return Step(text, f"Rebuild {MORTAL}", f"{facts.page}#rebuild")
+    if facts.has_discovered:
+        return Step("A new machine has booted from the network.", "Add it", "/add")
+    return Step("That was the tour.", "Install provd", "/manual/getting-started")
+
+
+def _names(guests: tuple[str, ...]) -> str:
+    return " and ".join(filter(None, (", ".join(guests[:-1]), guests[-1])))

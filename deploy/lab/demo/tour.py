@@ -1,0 +1,124 @@
+"""Follows provd and the simulated cluster, shows the next step, and carries out the visitor's wishes."""
+
+from collections.abc import Sequence
+from contextlib import suppress
+from typing import Any
+
+import httpx
+import trio
+from attrs import define
+
+from deploy.lab.cluster import ha
+from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.demo import guests
+from deploy.lab.demo.mailbox import STARTING, Mailbox
+from deploy.lab.demo.steps import MORTAL, Facts, Operation, Step, Wish, next_step
+from deploy.lab.homelab import CLUSTER_IP, CLUSTER_PASSWORD, Lab, swap_system_disks
+from deploy.lab.machine.machine import Machine, Phase
+
+POLL_SECONDS = 0.5
+
+
+async def guide(lab: Lab, client: httpx.AsyncClient, machines: Sequence[Machine]) -> None:
+    """A lab whose provd knows nothing gets only a hint, because provd's first page leads the way."""
+    mailbox = Mailbox(lab.directory)
+    mailbox.close_wish()
+    if lab.is_connected:
+        mailbox.show(STARTING)
+        await Tour(client, Cluster.open(lab.cluster_dir), machines, mailbox).run()
+    elif any(spec.hostname for spec in lab.specs):
+        mailbox.show(Step(f"The cluster is at {CLUSTER_IP}. Its root password is {CLUSTER_PASSWORD}"))
+    else:
+        mailbox.show(Step("Create a cluster of them. They start by themselves when provd waits for them."))
+
+
+@define(eq=False)
+class Tour:
+    client: httpx.AsyncClient
+    cluster: Cluster
+    machines: Sequence[Machine]
+    mailbox: Mailbox
+    _checked: object = None
+    """The operations and lost guests at the last forecast."""
+
+    async def run(self) -> None:
+        async with trio.open_nursery() as nursery:
+            while True:
+                with suppress(httpx.HTTPError):  # provd is starting, or applies its settings.
+                    facts = await self._advance()
+                    if self._needs_forecast(facts):
+                        nursery.start_soon(self._forecast)
+                await trio.sleep(POLL_SECONDS)
+
+    async def _advance(self) -> Facts:
+        wish, facts = self.mailbox.wish(), await self._facts()
+        if wish and wish == next_step(facts).wish:
+            if wish == Wish.DIE:
+                await self._let_die()
+            else:
+                guests.set_up_again(self.cluster)
+                await self.client.post(f"/api{facts.page}/guests/check")
+            await self.client.post("/api/cluster")  # By itself, provd looks every 20 seconds.
+            facts = await self._facts()
+        self.mailbox.show(next_step(facts))
+        if wish:
+            self.mailbox.close_wish()
+        return facts
+
+    def _needs_forecast(self, facts: Facts) -> bool:
+        """After an operation, provd would wait for at least ten minutes."""
+        present = (facts.operations, facts.gone)
+        is_idle = not facts.rollout and all(one.outcome for one in facts.operations)
+        if not (facts.operations and is_idle and facts.is_cluster_whole) or present == self._checked:
+            return False
+        self._checked = present
+        return True
+
+    async def _forecast(self) -> None:
+        with suppress(httpx.HTTPError):
+            await self.client.post("/api/recovery/check", json={})
+
+    def _machine(self) -> Machine | None:
+        """A replacement can give the node another one."""
+        node = self.cluster.read().nodes.get(MORTAL)
+        return next((one for one in self.machines if node and str(one.root) == node.root), None)
+
+    async def _let_die(self) -> None:
+        """The machine stays off, with a blank disk in place of the dead one."""
+        if (machine := self._machine()) is None:
+            return
+        machine.power_off()
+        await machine.wait_phase(Phase.OFF)
+        swap_system_disks(machine)
+        with self.cluster.edit() as state:
+            for guest in (one for one in state.guests if one.node == MORTAL):
+                guest.status = "stopped"
+            ha.recover(state, MORTAL)
+
+    async def _facts(self) -> Facts:
+        operations = (await self._get("/api/operations"))["operations"]
+        rollout = (await self._get("/api/cluster/renewal"))["renewal"]
+        sightings = (await self._get("/api/sightings"))["sightings"]
+        health = await self._get("/api/health")
+        nodes, state, machine = health["nodes"], self.cluster.read(), self._machine()
+        node = next((one for one in nodes if one["node"] == MORTAL and one["host_id"]), None)
+        off = [one for one in state.guests if one.node == MORTAL and one.status != "running"]
+        return Facts(
+            page=f"/hosts/{node['host_id']}" if node else "",
+            is_dead=machine is not None and not machine.has_system,
+            is_missed=node is not None and not node["online"],
+            down=tuple(one.name for one in off if not guests.is_gone(state, one)),
+            gone=tuple(one.name for one in off if guests.is_gone(state, one)),
+            awaits_guests=any(one["name"] == "return" for one in health["attention"]),
+            operations=tuple(
+                Operation(id=one["id"], kind=one["kind"], hostname=one["hostname"], outcome=one["outcome"])
+                for one in operations
+            ),
+            rollout=rollout["kind"] if rollout and not rollout["ended_at"] else "",
+            is_cluster_whole=len(nodes) >= 3 and all(one["status"] == "well" for one in nodes),
+            has_updates=any(one["pending_updates"] for one in nodes),
+            has_discovered=bool(sightings),
+        )
+
+    async def _get(self, path: str) -> Any:
+        return (await self.client.get(path)).raise_for_status().json()

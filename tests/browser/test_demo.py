@@ -1,0 +1,74 @@
+"""The tour of `deploy/try`, judged by the data on the simulated volumes."""
+
+import subprocess
+import sys
+
+from playwright.sync_api import expect
+
+from browser import demo
+from deploy.lab.cluster import contents
+from deploy.lab.cluster.cluster import Cluster
+from timeouts import TIMEOUT
+
+
+def running(cluster):
+    """The node and the data of each guest that runs."""
+    state = cluster.read()
+    return {
+        one.name: (one.node, *(contents.read(state, one.node, it) for it in contents.named(one).values()))
+        for one in state.guests
+        if one.status == "running"
+    }
+
+
+def write_to_all(cluster, data):
+    with cluster.edit() as state:
+        for guest in (one for one in state.guests if one.status == "running"):
+            contents.write(state, guest.node, *contents.named(guest).values(), f"{guest.name} {data}")
+
+
+def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, witness, screenshots):
+    with (
+        demo.running_demo(tmp_path) as link,
+        chromium.new_context(base_url=link, reduced_motion="reduce") as context,
+    ):
+        context.set_default_timeout(TIMEOUT * 1000)
+        witness.watch(context)
+        page, cluster = context.new_page(), Cluster.open(tmp_path / "cluster")
+
+        def get(path):
+            return context.request.get(f"/api/{path}").json()
+
+        demo.enter(page, link)
+        assert [one["guests"] for one in get("recovery/forecast")["gaps"]] == [[113]]
+        assert get("health")["attention"] == []
+        assert [one["pending_updates"] for one in get("health")["nodes"]] == [4, 4, 4]
+        assert get("readiness")["ready"]
+        last_night = running(cluster)
+        write_to_all(cluster, "today")
+        today = running(cluster)
+
+        demo.offer(page, "See the forecast").click()
+        page.wait_for_url("**/recovery")
+        screenshots.look(page, "demo")
+        demo.let_die(page)
+        assert today.keys() - running(cluster).keys() == {"wiki", "photos", "test"}
+
+        demo.rescue(page)
+        saved = {name: data for name, (_, data) in today.items() if name != "test"}
+        saved["photos"] = last_night["photos"][1]
+        assert {name: data for name, (node, data) in running(cluster).items() if node != "pve3"} == saved
+
+        write_to_all(cluster, "later")
+        demo.bring_back(page)
+        demo.return_guests(page)
+        demo.offer(page, "Set test up again").click()
+        expect(demo.offer(page, "Let pve3 die")).to_be_visible()
+        at_home = {name: (node, f"{name} later") for name, (node, _) in today.items()}
+        at_home |= {"test": ("pve3", "a new system"), "proxy": ("pve2", "proxy later")}  # HA has moved it.
+        assert running(cluster) == at_home
+
+        provd = [sys.executable, "-m", "provd", "--config", tmp_path / "provisioning.yaml"]
+        subprocess.run([*provd, "host", "rebuild", "pve3", "--yes", "--wait"], check=True, timeout=TIMEOUT)
+        assert running(cluster) == at_home
+        assert not cluster.read().left_running
