@@ -15,6 +15,7 @@ from provd.updates.pending import AT_ONCE
 KEEP_SECONDS = 600.0
 """provd does not notice when the owner changes the settings of a guest."""
 RETRY_SECONDS = 60.0
+PLAN_SECONDS = 120.0
 
 
 @frozen
@@ -59,8 +60,11 @@ class RestartPreviews:
         async with limit:
             if self._wanted.get(host_id) != situation or self._valid(host_id, situation):
                 return
-            with suppress(NotFound):  # It was removed meanwhile.
-                plan = await self.plan(host_id)
+            plan: GuestPlan | str = "provd could not finish its check, and will try again."
+            try:
+                with suppress(NotFound), trio.move_on_after(PLAN_SECONDS):  # It can be removed meanwhile.
+                    plan = await self.plan(host_id)
+            finally:
                 seconds = RETRY_SECONDS if isinstance(plan, str) else KEEP_SECONDS
                 self._known[host_id] = _Preview(plan, situation, trio.current_time() + seconds)
                 self.notify()

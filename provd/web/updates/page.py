@@ -12,6 +12,7 @@ from provd.store.database import now
 from provd.web.cluster.renewal import renewal_view
 from provd.web.cluster.schedule import schedule_status
 from provd.web.daemon_parts import Parts
+from provd.web.hosts.all_hosts import natural
 from provd.web.rendering import Pages
 from provd.web.updates.current_steps import current_steps
 from provd.web.updates.history import history_page
@@ -65,8 +66,7 @@ def _nodes(parts: Parts) -> list[NodeReport]:
 
     names = {one.name.lower() for one in parts.cluster_connection.known.listed_last()}
     names |= {name for name, one in known.items() if one.reading.contact is not Contact.UNLISTED}
-    in_order = sorted(names, key=lambda name: (name.rstrip("0123456789"), len(name), name))
-    return [known.get(name) or unwatched(name) for name in in_order]
+    return [known.get(name) or unwatched(name) for name in sorted(names, key=natural)]
 
 
 def _situation(nodes: Sequence[NodeReport]) -> Hashable:

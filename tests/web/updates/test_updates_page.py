@@ -14,7 +14,7 @@ from provd.domain.cluster.placement import Placement, Way
 from provd.domain.cluster.updates import Package
 from provd.domain.health import Contact
 from provd.domain.roles import Role
-from provd.preflight.restart_preview import KEEP_SECONDS, RestartPreviews
+from provd.preflight.restart_preview import KEEP_SECONDS, PLAN_SECONDS, RestartPreviews
 from provd.store.cluster import renewals
 from provd.web.http import auth
 from provd.web.updates import history
@@ -120,6 +120,19 @@ async def test_a_plan_is_made_on_demand_and_holds_only_in_its_situation(nursery,
         assert previews.want([1], situation) == {}
         await wait_all_tasks_blocked()
         assert previews.want([1], situation) == {1: GuestPlan()}
+
+
+async def test_a_plan_that_hangs_ends_as_unknown(nursery, autojump_clock):
+    async def hang(_):
+        await trio.sleep_forever()
+
+    told = trio.Event()
+    previews = RestartPreviews(hang, told.set)
+    nursery.start_soon(previews.serve)
+    previews.want([1], "a")
+    with trio.fail_after(PLAN_SECONDS + 1):
+        await told.wait()
+    assert "is unknown" in guest_words(previews.want([1], "a")[1])
 
 
 @pytest.mark.parametrize("path", ["/updates", "/cluster"])
