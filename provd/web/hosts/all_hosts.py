@@ -16,7 +16,7 @@ from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Operation
 from provd.health.nodes import NodeReport
-from provd.store import hosts, operations, steps
+from provd.store import hosts, operations
 from provd.store.database import ROWS_KNOWN, Db, now
 from provd.web.cluster.renewal import renewal_view
 from provd.web.daemon_parts import Parts
@@ -30,6 +30,7 @@ from provd.web.operations.wipe import certificates
 from provd.web.overview.guests import NodeGuests
 from provd.web.overview.overview import overview_of
 from provd.web.rendering import Pages, environment, group, respond, wants_fragment
+from provd.web.updates.current_steps import CurrentStep, current_steps
 
 GROUPS = ("offline", "failed", "waiting", "working", "maintenance", "ready", "registered")
 """The filters by state, most urgent first."""
@@ -56,10 +57,8 @@ class NodeTile:
 
     guests: NodeGuests
     is_brief: bool
-    step: str = ""
+    step: CurrentStep | None
     """Of an operation that the state of the host does not show, like an update."""
-    steps_done: int = 0
-    steps: int = 0
 
 
 TileMacro = Callable[[View, str, RunningSystem | None, NodeTile | None], Markup]
@@ -157,8 +156,13 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         named = {choice.type} - {""}
         found = choice.of(outlines)
         shown = found[ON_A_PAGE * (choice.page - 1) :][:ON_A_PAGE]
+        at_step = parts.store.read_cached(current_steps)
         nodes = {
-            host.id: node_tile(parts, guests, busy.get(host.id) if host.state in SETTLED else None, choice)
+            host.id: NodeTile(
+                guests=guests,
+                is_brief=choice.view == "tiles",
+                step=at_step.get(host.id) if host.state in SETTLED else None,
+            )
             for host in everyone.values()
             if (guests := overview.guests.get(host.hostname)) is not None
         }
@@ -215,17 +219,6 @@ def outline(host: Host, attention: str | None, node: NodeReport | None, guests: 
         "guests": " ".join(one.name for one in guests.chips) if guests is not None else "",
         "health": health_view(node) if node is not None else None,
     }
-
-
-def node_tile(parts: Parts, guests: NodeGuests, operation: Operation | None, choice: Choice) -> NodeTile:
-    rows = parts.store.read_cached(steps.of, operation.id) if operation and not operation.paused else []
-    return NodeTile(
-        guests=guests,
-        is_brief=choice.view == "tiles",
-        step=next((one.title for one in rows if one.started and one.outcome is None), ""),
-        steps_done=sum(one.outcome is not None for one in rows),
-        steps=len(rows),
-    )
 
 
 def tiles(

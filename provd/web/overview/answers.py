@@ -12,9 +12,9 @@ from provd.domain.forecast.result import NodeForecast, Outcome
 from provd.domain.health import AT_WORK, Contact, Status
 from provd.domain.text.wording import capitalized, counted, listed
 from provd.health.nodes import NodeReport
-from provd.updates.pending import UPDATES
 from provd.web.cluster.schedule import ScheduleStatus
 from provd.web.overview.guests import GuestState, NodeGuests
+from provd.web.updates.pending import pending_of
 
 
 class Tone(StrEnum):
@@ -63,34 +63,16 @@ def of_cluster(nodes: Collection[NodeReport], guests: Collection[NodeGuests], *,
 
 
 def of_updates(nodes: Collection[NodeReport], schedule: ScheduleStatus, at: datetime) -> Answer:
-    unknown = [one.name for one in nodes if not _knows_updates(one, at)]
-    pinned = [one.name for one in nodes if one.pinned_kernel]
-    ended = [one.name for one in nodes if one.ended_support]
-    found = []
+    pending = pending_of(list(nodes), {}, at)
     if busy := [one.name for one in nodes if one.health.status is Status.UPDATING]:
-        found.append(f"Updating {listed(busy, 2)}")
-    elif pending := [one for one in nodes if one.pending_updates]:
-        found.append(f"{counted(pending, 'node')} to update")
-    elif due := [one for one in nodes if one.needs_restart]:
-        found.append(f"{counted(due, 'node')} to restart")
-    tone = Tone.BUSY if found else Tone.UNKNOWN if unknown else Tone.GOOD
-    for text, names in (
-        ("Unknown for", unknown),
-        ("Support has ended for", ended),
-        ("Kernel pinned on", pinned),
-    ):
-        if names:
-            found.append(f"{text} {listed(names, 3)}")
-    first, *others = found or ["Up to date"]
-    if schedule["suspended"] or pinned or ended:
+        return Answer(Tone.BUSY, f"Updating {listed(busy, 2)}", _when(schedule))
+    if schedule["suspended"]:
         tone = Tone.WARNING
-    return Answer(tone, first, ". ".join([*others, _when(schedule)]))
-
-
-def _knows_updates(node: NodeReport, at: datetime) -> bool:
-    if node.updates is None or node.pending_updates is None:
-        return False
-    return node.updates.obstacle is None and abs(at - node.updates.at) <= UPDATES.overdue_after
+    elif pending.unchecked:
+        tone = Tone.UNKNOWN
+    else:
+        tone = Tone.GOOD if all(one.is_current for one in pending.rows) else Tone.BUSY
+    return Answer(tone, pending.sentence.removesuffix("."), _when(schedule))
 
 
 def _when(status: ScheduleStatus) -> str:
@@ -114,10 +96,12 @@ def of_recovery(forecasts: Sequence[NodeForecast], guests: Collection[NodeGuests
     elif len(current) < len(forecasts):
         tone = Tone.UNKNOWN
     elif fates[None]:
-        tone, detail = Tone.UNKNOWN, f"No current result for {counted(fates[None], 'guest')}"
+        tone, detail = Tone.UNKNOWN, "Guests have changed since the last check"
     else:
         tone = Tone.GOOD
     if expendable := fates[Outcome.EXPENDABLE]:
         detail += f"; {expendable} expendable"
     text = f"{fates[Outcome.COMES_BACK]} of {counted(present, 'guest')} would come back"
+    if fates[None]:
+        text = f"No current forecast for {counted(fates[None], 'guest')}"
     return Answer(tone, text if present else "No guest is known", detail)

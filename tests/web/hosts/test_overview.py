@@ -43,7 +43,7 @@ async def test_a_cluster_with_one_gap(parts):
     await register(parts, "a-new-one", 9)
     found, page = overview(parts), Page(await html(parts, "/"))
     assert found.state == Answer(Tone.GOOD, "3 nodes online, 8 guests running, 1 stopped")
-    assert found.updates == Answer(Tone.BUSY, "3 nodes to update", "No schedule")
+    assert found.updates == Answer(Tone.BUSY, "3 nodes have updates", "No schedule")
     assert found.recovery == Answer(Tone.WARNING, "8 of 9 guests would come back", "pve3 is at risk")
     assert "108 test" in found.attention[0].message
     assert "test at risk wiki mail photos" in page.text
@@ -60,6 +60,7 @@ async def test_a_dead_node_keeps_its_guests_also_after_a_restart(tmp_path):
         found = overview(parts)
         assert found.state == Answer(Tone.BAD, "2 of 3 nodes online, 3 guests down, 5 running, 1 stopped")
         assert ("mail" in found.attention[0].message, found.attention[0].href) == (True, "/hosts/3")
+        assert found.updates.text == "2 nodes have updates. pve3 may be missing updates"
         assert chips(parts, "pve3") == expected
         assert Page(await html(parts, "/")).tiles[0] == "pve3"
     async with open_parts(parts.config, {}) as parts:
@@ -95,17 +96,18 @@ async def test_a_guest_in_trouble_is_among_the_six_chips(tmp_path):
 async def test_a_guest_that_has_moved_since_the_forecast_is_not_safe(parts):
     last = parts.cluster_monitor.last
     parts.cluster_monitor.last = evolve(last, survey=evolve(last.survey, guests=changed("dns", node="pve2")))
-    assert overview(parts).recovery.text == "7 of 9 guests would come back"
+    assert overview(parts).recovery.text == "No current forecast for 1 guest"
 
 
 @pytest.mark.parametrize(
     ("report", "days", "text"),
     [
-        (Updates(), 0, "Up to date"),
-        (Updates(restart_requested=True), 0, "1 node to restart"),
-        (Updates(), 3, "Unknown for pve1"),
-        (Updates(has_pve_repository=False), 0, "Unknown for pve1"),
-        ("no answer", 0, "Unknown for pve1"),
+        (Updates(), 0, "pve1 is up to date"),
+        (Updates(restart_requested=True), 0, "pve1 needs a restart"),
+        (Updates(held_back=1), 0, "pve1 holds updates back"),
+        (Updates(), 3, "pve1 may be missing updates"),
+        (Updates(has_pve_repository=False), 0, "pve1 may be missing updates"),
+        ("no answer", 0, "pve1 may be missing updates"),
     ],
 )
 async def test_up_to_date_needs_a_current_answer(tmp_path, report, days, text):
@@ -113,7 +115,7 @@ async def test_up_to_date_needs_a_current_answer(tmp_path, report, days, text):
         last = UpdateReport(at=now() - timedelta(days=days), updates=report)
         await parts.store.write(lambda db: updates.put_report(db, 1, last))
         found = overview(parts).updates
-        assert (found.text, found.tone is Tone.GOOD) == (text, text == "Up to date")
+        assert (found.text, found.tone is Tone.GOOD) == (text, text == "pve1 is up to date")
 
 
 async def test_a_tile_shows_the_step_of_an_update(parts):
