@@ -77,6 +77,7 @@ def test_a_whole_cluster_is_confirmed_with_its_name(tmp_path, visit):
         expect(page.get_by_label(f"To erase, type {name}")).to_be_visible()
 
         open_page(page, "/")
+        page.get_by_text("Filter and select").click()
         page.get_by_role("checkbox", name="Select all shown").check()
         page.get_by_role("region", name="Selection").get_by_role("button", name="Rebuild…").click()
         expect(page.get_by_label(f"To erase, type {name}")).to_be_visible()
