@@ -51,7 +51,7 @@ def messages(file):
 
 def visible(file):
     text = re.sub(r"\{#.*?#\}|\{\{.*?\}\}|\{%.*?%\}", "", file.read_text(), flags=re.DOTALL)
-    return [re.sub(r'<code>.*?</code>|<[^>]*>|data-events="[^"]*"', " ", text)]
+    return [re.sub(r"<code>.*?</code>|<[^>]*>", " ", text)]
 
 
 def prose(file):

@@ -1,14 +1,26 @@
 """The numbers in the navigation. Each page carries them, so they come from stored results."""
 
+import logging
 from collections.abc import Mapping
 
 from provd.domain.forecast.words import at_risk
 from provd.store import hosts
 from provd.web.daemon_parts import Parts
 
+log = logging.getLogger(__name__)
+
 
 def counts(parts: Parts) -> Mapping[str, int]:
     """By the path of the page. They count findings: what provd has not checked yet is not among them."""
+    try:
+        return _counts(parts)
+    except Exception:
+        # The manual and the doctor must open when something else is broken.
+        log.exception("the numbers of the navigation are unavailable")
+        return {}
+
+
+def _counts(parts: Parts) -> Mapping[str, int]:
     return {
         "/add": sum(not one.ignored for one in parts.store.read_cached(hosts.sightings)),
         "/updates": sum(bool(one.pending_updates) for one in parts.node_watch.reports().values()),

@@ -5,6 +5,7 @@ import { attempt, say } from "../common/attempt.js";
 import "../common/check.js";
 import { now } from "../common/clock.js";
 import { openDialog, wireForm } from "../common/forms.js";
+import "../common/reveal.js";
 import { byId } from "../common/view.js";
 import { refresh } from "../events/refresh.js";
 
@@ -96,10 +97,3 @@ main.addEventListener("click", ({ target }) => {
   if (open || !target.closest("#not-appearing > summary") || now() - Date.parse(dataset.checked) < RECENT) return;
   main.querySelector("#check-form button")?.click();
 });
-
-function reveal() {
-  byId(location.hash.slice(1))?.closest("details")?.setAttribute("open", "");
-}
-
-addEventListener("hashchange", reveal);
-if (location.hash) reveal();

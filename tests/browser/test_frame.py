@@ -68,6 +68,20 @@ def test_the_drawer_is_on_every_page(lab: Homelab, page: Page) -> None:
     expect(drawer.get_by_role("listitem").first).to_contain_text("nuc2 registered")
 
 
+def test_two_clicks_say_why_a_machine_does_not_appear(lab: Homelab, page: Page) -> None:
+    """The second one runs the doctor. An old link to the discovered machines leads to the same page."""
+    open_page(page, "/")
+    page.locator("#navigation").get_by_role("link", name="Add a machine").click()
+    page.wait_for_url("**/add")
+    page.get_by_text("My machine does not appear").click()
+    expect(page.get_by_text("only if your own DHCP server")).to_be_visible()
+    expect(page.locator("#network-check")).to_contain_text("Checked")
+    page.get_by_role("link", name="what its screen shows").click()
+    page.wait_for_url("**/manual/no-network-boot")
+    page.goto("/#seen-020000000177", wait_until="commit")
+    page.wait_for_url("**/add#seen-020000000177")
+
+
 def test_shortcuts_can_be_disabled(lab: Homelab, page: Page) -> None:
     """For speech input (WCAG 2.1.4). The setting is saved."""
     open_page(page, "/")

@@ -162,10 +162,7 @@ def postponed_checks(parts: Parts) -> Sequence[str]:
 
 def guided_checks(parts: Parts) -> Sequence[str]:
     """The checks of the readiness that only repeat an open step."""
-    return _repeating(first_steps_view(parts))
-
-
-def _repeating(view: FirstStepsView) -> Sequence[str]:
+    view = first_steps_view(parts)
     return [CHECKS[one["step"]] for one in view["steps"] if not one["done"] and one["step"] in CHECKS]
 
 
@@ -198,7 +195,6 @@ def guide_context(parts: Parts, *, creates: bool) -> Mapping[str, object]:
         "installs": installs,
         "is_postponed": view["postponed"],
         "next": next(iter(waiting), None),
-        "checks": _repeating(view),
         "has_cluster": access.exists,
         "has_access": access.credentials.has_own_access,
         "joins": access.exists or access.created is not None,

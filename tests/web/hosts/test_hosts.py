@@ -161,7 +161,7 @@ async def test_a_request_for_the_fragment(parts: Parts) -> None:
     content = Page(await first.get_data(as_text=True))
     assert content.tiles == ["pve1"]
     assert [tag for tag, _ in content.elements][:2] == ["title", "main"]
-    assert set(content.all("id")) - {"navigation", "risk-count"} == set(
+    assert set(content.all("id")) - {"navigation"} == set(
         Page(whole[whole.index("<main") : whole.index("</main>") + 7]).all("id")
     )
     again = {"X-Fragment": "main", "If-None-Match": first.headers["ETag"]}

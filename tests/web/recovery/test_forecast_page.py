@@ -74,8 +74,7 @@ async def test_each_gap_is_linked_and_has_its_commands(show):
 async def test_the_navigation_counts_the_nodes_at_risk(show):
     page = await show(homelab(), "/images")
     assert "Recovery 1 at risk" in page.text
-    assert "hidden" not in page.by_id("risk-count")
-    assert "hidden" in (await show(homelab()[:2], "/images")).by_id("risk-count")
+    assert "at risk" not in (await show(homelab()[:2], "/images")).text
 
 
 @pytest.mark.parametrize(
