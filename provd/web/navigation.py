@@ -5,7 +5,9 @@ from collections.abc import Mapping
 
 from provd.domain.forecast.words import at_risk
 from provd.store import hosts
+from provd.store.database import now
 from provd.web.daemon_parts import Parts
+from provd.web.updates.pending import pending_of
 
 log = logging.getLogger(__name__)
 
@@ -23,6 +25,6 @@ def counts(parts: Parts) -> Mapping[str, int]:
 def _counts(parts: Parts) -> Mapping[str, int]:
     return {
         "/add": sum(not one.ignored for one in parts.store.read_cached(hosts.sightings)),
-        "/updates": sum(bool(one.pending_updates) for one in parts.node_watch.reports().values()),
+        "/updates": pending_of(list(parts.node_watch.reports().values()), {}, now()).updatable,
         "/recovery": len(at_risk(parts.forecasts.current())),
     }

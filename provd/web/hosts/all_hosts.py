@@ -57,6 +57,7 @@ class NodeTile:
 
     guests: NodeGuests
     is_brief: bool
+    shows_updates: bool
     step: CurrentStep | None
     """Of an operation that the state of the host does not show, like an update."""
 
@@ -161,6 +162,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             host.id: NodeTile(
                 guests=guests,
                 is_brief=choice.view == "tiles",
+                shows_updates=host.hostname in overview.vouched_for,
                 step=at_step.get(host.id) if host.state in SETTLED else None,
             )
             for host in everyone.values()

@@ -2,7 +2,6 @@
 
 from collections import Counter
 from collections.abc import Collection, Sequence
-from datetime import datetime
 from enum import StrEnum
 
 from attrs import frozen
@@ -14,7 +13,7 @@ from provd.domain.text.wording import capitalized, counted, listed
 from provd.health.nodes import NodeReport
 from provd.web.cluster.schedule import ScheduleStatus
 from provd.web.overview.guests import GuestState, NodeGuests
-from provd.web.updates.pending import pending_of
+from provd.web.updates.pending import Pending
 
 
 class Tone(StrEnum):
@@ -33,7 +32,9 @@ class Answer:
     detail: str = ""
 
 
-def of_cluster(nodes: Collection[NodeReport], guests: Collection[NodeGuests], *, is_urgent: bool) -> Answer:
+def of_cluster(
+    nodes: Collection[NodeReport], guests: Collection[NodeGuests], *, is_urgent: bool, is_unfinished: bool
+) -> Answer:
     """`3 nodes online, 6 guests running`. `is_urgent`: something else needs a person at once."""
     online = sum(one.reading.contact is Contact.ONLINE for one in nodes)
     unseen = sum(one.reading.contact is Contact.UNKNOWN for one in nodes)
@@ -58,12 +59,11 @@ def of_cluster(nodes: Collection[NodeReport], guests: Collection[NodeGuests], *,
     elif online < len(nodes) or states[GuestState.UNKNOWN] or not is_known or not is_quorate:
         tone = Tone.UNKNOWN
     else:
-        tone = Tone.WARNING if states and not states[GuestState.RUNNING] else Tone.GOOD
+        tone = Tone.WARNING if is_unfinished or (states and not states[GuestState.RUNNING]) else Tone.GOOD
     return Answer(tone, ", ".join(said))
 
 
-def of_updates(nodes: Collection[NodeReport], schedule: ScheduleStatus, at: datetime) -> Answer:
-    pending = pending_of(list(nodes), {}, at)
+def of_updates(nodes: Collection[NodeReport], pending: Pending, schedule: ScheduleStatus) -> Answer:
     if busy := [one.name for one in nodes if one.health.status is Status.UPDATING]:
         return Answer(Tone.BUSY, f"Updating {listed(busy, 2)}", _when(schedule))
     if schedule["suspended"]:

@@ -1,6 +1,6 @@
 """What needs the owner, worst first, each with one button."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 
 from attrs import frozen
@@ -15,12 +15,17 @@ from provd.health.nodes import NodeReport
 from provd.web.daemon_parts import Parts
 from provd.web.overview.guests import GuestState, NodeGuests
 from provd.web.service import readiness
+from provd.web.service.first_steps import guided_checks
 
 MOST_GAPS = 3
 """The page Recovery has all."""
 
 _HAVE_CARDS = ("paused", "machine")
-_INSTEAD_OF_DIALOG = {"rescue": "Rescue its guests", "replace": "Bring the node back"}
+_INSTEAD_OF_DIALOG = {
+    "rescue": "Rescue its guests",
+    "replace": "Bring the node back",
+    "outage": "See what is left",
+}
 """The page of a dead node says what to try first, and what each step loses."""
 
 
@@ -44,33 +49,53 @@ def rows_of(
     nodes: Mapping[str, NodeReport],
     guests: Mapping[str, NodeGuests],
     trouble: str,
+    faults: Iterable[Row],
 ) -> list[Row]:
     """`trouble` is the worst result of the last check of the cluster."""
     dead = {name for name, one in nodes.items() if one.health.status is Status.OFFLINE}
     open_gaps = (one for one in gaps if one.severity is not Severity.NOTE and one.name != "unchecked")
     worst = list(enumerate(one for one in open_gaps if not dead.issuperset(one.nodes)))[:MOST_GAPS]
-    found = [_of_gap(place, one) for place, one in worst if one.severity is Severity.LOSS]
-    if trouble and not any(one.name in ("offline", "quorum", "unknown") for one in concerns):
+    # Gaps can last for years. Only one comes first, so that they do not fold a new fault away.
+    first = [(place, one) for place, one in worst[:1] if one.severity is Severity.LOSS]
+    found = [_of_gap(*one) for one in first]
+    if trouble and not any(map(_is_about_contact, concerns)):
         label, href = CHECK_CLUSTER.label, CHECK_CLUSTER.href
         found.append(Row(name="cluster", message=trouble, label=label, href=href, is_urgent=True))
     found += [_of_concern(one) for one in concerns if one.name not in _HAVE_CARDS]
     found += _of_online_nodes(nodes, guests)
-    found += [_of_gap(place, one) for place, one in worst if one.severity is not Severity.LOSS]
+    found += [*faults, *(_of_gap(*one) for one in worst[len(first) :])]
     return sorted(
         found, key=lambda one: (not one.is_urgent, one.name not in ("offline", "quorum", "unknown"))
     )
 
 
+def _is_about_contact(concern: Concern) -> bool:
+    report = concern.report
+    return concern.name == "quorum" or (report is not None and report.reading.contact is not Contact.ONLINE)
+
+
 def own_faults(parts: Parts) -> Iterator[Row]:
-    """Those of provd that are no concerns."""
+    """Those of provd that are no concerns. What was never set up is left to the page Add a machine."""
     for look in (
         readiness.notifications,
         readiness.background_tasks,
         readiness.inventory,
         readiness.stored_settings,
+        readiness.network,
+        readiness.public_url,
+        readiness.loaders,
+        readiness.image,
+        readiness.example_values,
     ):
-        if (check := look(parts)) is not None and check.result is not Result.OK:
-            yield Row(name=look.__name__, message=check.message, label="Check provd", href="/add#readiness")
+        check = look(parts)
+        if check is not None and check.result is not Result.OK and check.name not in guided_checks(parts):
+            yield Row(
+                name=look.__name__,
+                message=check.message,
+                advice=check.advice,
+                label="Check provd",
+                href="/add#readiness",
+            )
 
 
 def _of_concern(concern: Concern) -> Row:

@@ -1,6 +1,6 @@
 """Gathers the parts of the Overview."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from attrs import frozen
 
@@ -18,6 +18,10 @@ from provd.web.overview.answers import Answer, Tone
 from provd.web.overview.attention import Row, own_faults, rows_of
 from provd.web.overview.guests import NodeGuests, guests_by_node
 from provd.web.overview.timeline import Timeline, timeline_of
+from provd.web.updates.pending import pending_of
+
+_UNFINISHED = ("guests", "leftovers", "paused")
+"""With these concerns, it may be provd that has left a guest stopped."""
 
 
 @frozen(kw_only=True)
@@ -30,6 +34,8 @@ class Overview:
     """provd has no current look at the nodes, so their tiles are old."""
     attention: Sequence[Row]
     updates: Answer
+    vouched_for: Collection[str]
+    """The nodes whose number of updates is current and hides nothing."""
     recovery: Answer
     guests: Mapping[str, NodeGuests]
     timeline: Timeline
@@ -51,7 +57,7 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequenc
         failed={one.vmid for one in services if one.state == "error"},
         at=at,
     )
-    rows = [*rows_of(concerns, gaps, nodes, guests, monitor.trouble), *own_faults(parts)]
+    rows = rows_of(concerns, gaps, nodes, guests, monitor.trouble, own_faults(parts))
     created = parts.cluster_access.created
     is_checking = monitor.can_check and not (nodes and watch.history.is_watching(at))
     if created is not None and not created.exists:
@@ -62,8 +68,12 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequenc
         state = Answer(Tone.UNKNOWN, "provd is checking what is running")
     else:
         state = answers.of_cluster(
-            nodes.values(), guests.values(), is_urgent=any(it.is_urgent for it in rows)
+            nodes.values(),
+            guests.values(),
+            is_urgent=any(it.is_urgent for it in rows),
+            is_unfinished=any(it.name in _UNFINISHED for it in concerns),
         )
+    pending = pending_of(list(nodes.values()), {}, at)
     named = created or (survey.cluster if survey is not None else None)
     return Overview(
         name=named.name if named is not None else "",
@@ -71,7 +81,8 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequenc
         is_connected=monitor.can_check or (created is not None and not created.exists),
         is_checking=is_checking,
         attention=rows,
-        updates=answers.of_updates(nodes.values(), schedule_status(parts), at),
+        updates=answers.of_updates(nodes.values(), pending, schedule_status(parts)),
+        vouched_for={it.host.hostname for it in pending.rows if it.found.packages or not it.found.held_back},
         recovery=answers.of_recovery(forecasts, guests.values()),
         guests=guests,
         timeline=timeline_of(parts, list(nodes.values()), at),

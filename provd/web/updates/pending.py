@@ -163,6 +163,9 @@ def _doubt(node: NodeReport, at: datetime) -> Unchecked | None:
         return found
     if (ended := node.ended_support) is not None:
         return Unchecked(cause="Support has ended", advice=ended.advice, evidence=(ended.message(node.name),))
+    if last.at - at > UPDATES.overdue_after:
+        advice = "Correct the clock of provd's machine if it is wrong, and check for updates."
+        return Unchecked(cause="The last check has a date in the future", advice=advice)
     if at - last.at > UPDATES.overdue_after:
         return Unchecked(cause=f"Not checked for {(at - last.at).days} days", advice=UPDATES.advice)
     return None

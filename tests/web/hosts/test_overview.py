@@ -5,20 +5,25 @@ from datetime import timedelta
 import pytest
 from attrs import evolve
 
+from provd.domain.checks import blocked
 from provd.domain.cluster.updates import UpdateReport, Updates
+from provd.domain.forecast.result import Cause, Origin, Reason
 from provd.domain.health import Contact, Reading
 from provd.domain.operations import Kind
 from provd.domain.steps import StepRow
+from provd.health.concerns import CHECK_CLUSTER, Concern, of_nodes
 from provd.health.history import NodeHistory
 from provd.store import operations, steps
-from provd.store.cluster import node_readings, updates
+from provd.store.cluster import forecasts, node_readings, updates
 from provd.store.database import now
 from provd.web.hosts.health import concerns_of
+from provd.web.navigation import counts
 from provd.web.overview.answers import Answer, Tone
 from provd.web.overview.overview import overview_of
 from provd.wiring import open_parts
 from web.page_lab import EVIL, Page, get, html, register
-from web.stored_cluster import guests_of, open_cluster, see
+from web.recovery import made_up
+from web.stored_cluster import PENDING, guests_of, open_cluster, see
 
 
 @pytest.fixture
@@ -157,3 +162,64 @@ async def test_a_new_installation_shows_one_step(tmp_path):
         assert "Connect your cluster Create a cluster" in page.text
         assert not {"attention", "summaries", "timeline"} & set(page.all("id"))
         assert (await get(parts, "/?cluster=new")).headers["Location"] == "/add?cluster=new"
+
+
+@pytest.mark.parametrize(
+    ("report", "days", "dead", "text"),
+    [
+        (Updates(held_back=40), 0, [], "pve3 holds updates back"),
+        (Updates(), 0, ["pve3"], "pve3 may be missing updates"),
+        (PENDING, 0, ["pve3"], "pve3 may be missing updates"),
+        (Updates(), 365, [], "pve3 may be missing updates"),
+        (Updates(), -365, [], "pve3 may be missing updates"),
+    ],
+)
+async def test_all_pages_agree_that_a_node_may_lack_updates(parts, report, days, dead, text):
+    def write(db):
+        for host_id in (1, 2):
+            updates.put_report(db, host_id, UpdateReport(at=now(), updates=Updates()))
+        updates.put_report(db, 3, UpdateReport(at=now() - timedelta(days=days), updates=report))
+
+    await parts.store.write(write)
+    await see(parts, dead=dead)
+    found = overview(parts).updates
+    assert (found.text, found.tone is Tone.GOOD) == (text, False)
+    assert "are up to date" not in await html(parts, "/updates")
+    assert (await html(parts, "/")).count("No updates") == 2
+    assert counts(parts)["/updates"] == 0
+
+
+async def test_what_would_stop_a_replacement_needs_attention(parts):
+    parts.background_checks.public_url = blocked("url", "Another machine answers.", advice="Correct it.")
+    assert "Another machine answers. Correct it." in Page(await html(parts, "/")).text
+
+
+async def test_lasting_gaps_do_not_fold_a_new_fault_away(parts):
+    causes = [Cause(one, "daily", "nas") for one in (Reason.NO_JOB, Reason.EXCLUDED, Reason.JOB_DISABLED)]
+    lost = [made_up.guest(100 + n, "a", Origin.NOTHING, cause=one) for n, one in enumerate(causes)]
+    await parts.store.write(lambda db: forecasts.replace_all(db, [made_up.node("pve1", *lost)]))
+    parts.fleet.failed_tasks["the watch"] = now(), "no luck"
+    assert "no luck" in (await html(parts, "/")).partition('id="more-concerns"')[0]
+
+
+async def test_unread_pools_do_not_hide_trouble_of_the_cluster(parts):
+    readings = dict(parts.store.read(node_readings.everyone))
+    readings["pve1"] = evolve(readings["pve1"], pools_error="zpool hangs")
+    await parts.store.write(lambda db: node_readings.replace_all(db, readings))
+    check = blocked("Ceph", "Ceph reports errors.", advice="Look at it.")
+    parts.cluster_monitor.last = evolve(parts.cluster_monitor.last, checks=[check])
+    found = overview(parts)
+    assert (found.state.tone, found.attention[0].message) == (Tone.BAD, check.message)
+
+
+@pytest.mark.parametrize("name", ["guests", "leftovers", "paused"])
+async def test_unfinished_work_is_not_green(parts, name):
+    concern = Concern(name=name, message="It waits.", action=CHECK_CLUSTER, host=parts.fleet.host(2))
+    assert overview_of(parts, parts.node_watch.reports(), [concern]).state.tone is Tone.WARNING
+
+
+async def test_after_the_rescue_of_one_guest_the_button_does_not_skip_the_others(parts):
+    await see(parts, changed("wiki", node="pve1"), dead=["pve3"])
+    nodes = {name: evolve(one, was_rescued=True) for name, one in parts.node_watch.reports().items()}
+    [row] = overview_of(parts, nodes, list(of_nodes(nodes.values()))).attention
+    assert (row.label, row.href) == ("See what is left", "/hosts/3")
