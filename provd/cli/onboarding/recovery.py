@@ -112,7 +112,7 @@ def directory(client: Client, path: str) -> None:
 def download(client: Client, file: Path) -> None:
     """Save a new copy to FILE, or with - to stdout."""
     with (
-        writing(file, ["recovery", "download"]) as target,
+        writing(file, ["recovery", "download"], mode=0o666) as target,  # It is encrypted.
         client.stream(f"{PATH}/file", COPY_SECONDS) as got,
     ):
         target.writelines(got.iter_bytes())
