@@ -95,6 +95,8 @@ def files(
         except Failed as exc:
             if output == "json" or not _print_matches(client, api, host, wanted, source):
                 raise
+            if "/" in (path or ""):  # A file of the same name may be quite another one.
+                raise
             raise click.exceptions.Exit(exc.exit_code) from exc  # For a script, the path itself is not there.
     if output == "json":
         print_json(found)

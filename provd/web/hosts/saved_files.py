@@ -7,9 +7,10 @@ from typing import Annotated
 from quart import Blueprint, Response, request
 
 from provd.domain.errors import NotFound, StoreError
-from provd.domain.hosts import HostId
+from provd.domain.hosts import Host, HostId
 from provd.domain.text.file_names import unescaped
 from provd.profile.saved.browsing import find, naming_damage, sources
+from provd.profile.saved.reading import SavedFiles
 from provd.web.daemon_parts import Parts
 from provd.web.downloads import streamed
 from provd.web.hosts.saved_file_views import (
@@ -24,9 +25,10 @@ from provd.web.hosts.saved_file_views import (
 )
 from provd.web.http.endpoints import ROWS, Limit, Media, endpoint
 from provd.web.http.request_security import BYTES
-from provd.web.rendering import Pages
+from provd.web.rendering import Pages, wants_fragment
 
 PAGE_ROWS = 200
+OPEN_PAGES = 4
 
 FilePath = Annotated[str, "Such as `/opt/app/config.yml`, in the form in which it is listed."]
 Source = Annotated[
@@ -38,6 +40,7 @@ Source = Annotated[
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     routes = Blueprint("saved_files", __name__)
+    recent: dict[str, dict[str, object]] = {}
     files = parts.saved_files
 
     @routes.get("/api/hosts/<id:host_id>/files/sources")
@@ -116,25 +119,47 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             host = parts.fleet.host(host_id)
         except NotFound as exc:
             return await pages.missing(exc)
-        path, source, after, against = (
-            request.args.get(name) or None for name in ("path", "source", "after", "against")
-        )
-        listing, changes, found, error = None, None, None, ""
-        try:
-            if path or source:
-                listing = await listing_view(
-                    files, host, path or "/", source, after or "", PAGE_ROWS, hints=False
-                )
-            if path and listing and listing["entry"]["type"] != "folder":
-                changes = await changes_view(files, host, path, source and listing["source"]["name"], against)
-        except (NotFound, StoreError) as exc:
-            error = str(exc)
-        if path and listing is None:
-            with suppress(NotFound):  # The error says that there is no such source.
-                found = await matches_view(files, host, path, source, PAGE_ROWS)
-                error = "" if found["matches"] else error
+        asked = [request.args.get(name) or None for name in ("path", "source", "after", "against")]
         kept = sources_view(files, host)
-        shown = {"path": path or "", "chosen": source, "listing": listing, "changes": changes, "error": error}
-        return page.draw(host=host, kept=kept, found=found, **shown)
+        key = repr((host.id, asked, kept))
+        # An open page asks after each change in provd, and an archive can have a million files.
+        shown = recent.get(key) if wants_fragment() else None
+        if shown is None:
+            shown = recent[key] = await _look_up(files, host, *asked)
+            if len(recent) > OPEN_PAGES:
+                del recent[next(iter(recent))]
+        return page.draw(host=host, kept=kept, **shown)
 
     return routes
+
+
+async def _look_up(
+    files: SavedFiles,
+    host: Host,
+    path: str | None,
+    source: str | None,
+    after: str | None,
+    against: str | None,
+) -> dict[str, object]:
+    listing, changes, found, error = None, None, None, ""
+    try:
+        if path or source:
+            listing = await listing_view(
+                files, host, path or "/", source, after or "", PAGE_ROWS, hints=False
+            )
+        if path and listing and listing["entry"]["type"] != "folder":
+            changes = await changes_view(files, host, path, source and listing["source"]["name"], against)
+    except (NotFound, StoreError) as exc:
+        error = str(exc)
+    if path and listing is None:
+        with suppress(NotFound):  # The error says that there is no such source.
+            found = await matches_view(files, host, path, source, PAGE_ROWS)
+            error = "" if found["matches"] and "/" not in path else error
+    return {
+        "path": path or "",
+        "chosen": source,
+        "listing": listing,
+        "changes": changes,
+        "found": found,
+        "error": error,
+    }

@@ -302,3 +302,23 @@ async def test_a_search_stays_in_the_chosen_source(parts, host):
     for query, wanted in (("source=snapshot-1", ["snapshot-1"]), ("path=/etc/hosts", [])):
         elements = Page(await html(parts, f"/hosts/1/files?{query}")).elements
         assert [one["value"] for _, one in elements if one.get("name") == "source"] == wanted
+
+
+async def test_an_open_page_searches_again_only_when_a_version_is_new(parts, host, monkeypatch):
+    client = app_of(parts).test_client()
+
+    async def refresh():
+        response = await client.get("/hosts/1/files?path=host*", headers={"X-Fragment": "main"})
+        return await response.get_data(as_text=True)
+
+    first, reads, chunk = await refresh(), [], Reader.chunk
+    monkeypatch.setattr(Reader, "chunk", lambda self, one: reads.append(one) or chunk(self, one))
+    assert (await refresh() == first, len(reads)) == (True, 0)
+    await add_snapshot(parts, host, {"opt/hostile": Entry()})
+    assert "/opt/hostile" in await refresh()
+
+
+async def test_a_file_of_the_same_name_does_not_pass_for_a_missing_path(parts, host, command):
+    page = Page(await html(parts, "/hosts/1/files?path=/srv/hosts"))
+    for text in (page.text, (await command("/srv/hosts")).output):
+        assert ("/srv/hosts is not in" in text, "/etc/hosts" in text) == (True, True)
