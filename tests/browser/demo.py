@@ -72,6 +72,20 @@ def return_guests(page: Page) -> None:
     finish(page)
 
 
+def update(page: Page) -> None:
+    page.goto("/updates")
+    page.get_by_role("button", name="Update the cluster…").click()
+    page.locator("#update-go").click()
+    expect(offer(page, "Let pve3 die")).to_be_hidden()
+    expect(offer(page, "Let pve3 die")).to_be_visible()
+
+
+def start_rebuild(page: Page) -> None:
+    [host] = (one for one in page.request.get("/api/hosts").json()["hosts"] if one["hostname"] == "pve3")
+    page.goto(f"/hosts/{host['id']}#rebuild")
+    _erase(page, "#rebuild-go")
+
+
 def _erase(page: Page, button: str) -> None:
     page.get_by_role("dialog").get_by_label("To erase, type pve3").fill("pve3")
     page.locator(button).click()
