@@ -43,7 +43,7 @@ def test_the_alarm_leads_to_a_plan_that_the_owner_changes_and_confirms(tmp_path,
         alarm = page.locator("[data-concern=offline]")
         expect(alarm).to_contain_text(f"102 photos, 103 {MARKUP}")
         page.set_viewport_size({"width": 390, "height": 844})
-        open_page(page, "/hosts/1")
+        alarm.get_by_role("link").click()
         expect(page.locator("#outage-plan [data-guest='101']")).to_contain_text("Comes without usb0")
         for part in ("#outage-title", "#no-quorum", "#open-rescue", "#open-replace"):
             expect(page.locator(part)).to_be_in_viewport(ratio=1)
