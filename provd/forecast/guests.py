@@ -48,6 +48,8 @@ class Ways:
                 row = evolve(row, source=Source.REPLICA, target=guest.replica.node)
             if row.after:
                 guest = (await moment.fate(stored, row.backup)).guest
+                if _waits_in_vain(row, guest):
+                    continue
             found = await _judge(moment, stored, guest, _copy_of(row, guest), Way.RESCUE)
             self._keep(_as_planned(found, row, guest) if found.way is Way.RESCUE else found)
 
@@ -119,6 +121,12 @@ def _behind(guest: GuestForecast) -> int:
     """How many of its volumes survive, and stay in the dead node during a rescue."""
     keys = {one.key for one in guest.without}
     return sum(one.is_saved and one.key in keys for one in guest.volumes)
+
+
+def _waits_in_vain(row: PlannedGuest, guest: GuestRemains) -> bool:
+    """The plan hopes for a backup on a server that is down. Without one, the guest stays on its node."""
+    needed = {one.key for one in guest.volumes if not (one.is_found or one.is_path)}
+    return _copy_of(row, guest) is None and bool(needed - {one.key for one in row.losses})
 
 
 def _copy_of(row: PlannedGuest, guest: GuestRemains) -> Copy:

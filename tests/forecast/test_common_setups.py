@@ -176,3 +176,12 @@ async def test_a_server_is_not_promised_the_newer_backup_for_which_it_does_not_w
         site.back_up(vmid, "nas", 100)
     site.back_up(101, "pbs", 1)
     assert ways(await site.look(), 101)[0] == "replacement backup:100 data_disk"
+
+
+async def test_no_rescue_is_promised_from_a_backup_that_the_dead_server_lacks(site):
+    backup_server(site, SERVER)
+    site.guest(139, SERVES, on="nas")
+    site.guest(101, f"{DATA},backup=1".replace("tank", "local-lvm"), on="nas")
+    for scenario in (await site.look()).scenarios:
+        [guest] = (one for one in scenario.guests if one.vmid == 101)
+        assert (guest.way, guest.outcome) == ("replacement", "incomplete")
