@@ -1,0 +1,182 @@
+"""Each open page shows the same as a reloaded one, while each kind of operation runs.
+
+Store, event stream and scripts are real. The steps of each kind are recorded, but not performed. They write
+no activity row, which is the hardest case for a page. The timers of the pages are off.
+"""
+
+import re
+from difflib import unified_diff
+from functools import partial
+
+import pytest
+from playwright.sync_api import expect
+
+from browser.conftest import open_context
+from browser.dashboard import open_dashboard
+from browser.pages import never_loaded_again, open_page
+from provd.domain.cluster.updates import UpdateReport, Updates
+from provd.domain.hosts import Mac
+from provd.domain.machines.wipe import Wipe
+from provd.domain.operations import UNEXPLAINED, Kind, OperationOptions, Outcome, kind_words
+from provd.store import operations, steps
+from provd.store.cluster import forecasts, renewals, updates
+from provd.store.database import now
+from provd.store.machines import wipes
+from provd.web.app import create_app
+from provd.web.http.request_security import ROUTES, Plane
+from timeouts import TIMEOUT
+from web.page_lab import sighted
+from web.stored_cluster import see
+
+PAGES = (
+    "/",
+    "/add",
+    "/updates",
+    "/recovery",
+    "/recovery/sheet",
+    "/cluster",
+    "/images",
+    "/doctor",
+    "/access",
+    "/settings",
+    "/security",
+    "/manual",
+    "/hosts/1",
+    "/hosts/2",
+    "/hosts/1/add",
+    "/hosts/1/files",
+    "/hosts/join",
+    "/ops/1",
+)
+FIXED = ("/api/docs", "/manual/.+", "/ops/1/certificate")
+"""No operation changes their content."""
+ROLLOUTS = (Kind.REBUILD, Kind.UPDATE, Kind.RESTART)
+
+NO_TIMERS = """{
+    const set = setTimeout;
+    window.setTimeout = (work, wait, ...more) => (wait && wait % 1000 === 0 ? 0 : set(work, wait, ...more));
+}"""
+"""Drops timers of whole seconds, which would hide a missing event."""
+COMPARE = """(seconds) => { window.compared = (async () => {
+    const shown = (page) => [page.title, ...["navigation", "main"].flatMap((id) => {
+        const copy = page.getElementById(id).cloneNode(true);
+        const ofScripts = "[data-keep], time, [data-since], [data-due], noscript, dialog, [hidden]";
+        for (const it of copy.querySelectorAll(ofScripts)) it.remove();
+        // Tiles keep their places while somebody reads.
+        const grid = copy.querySelector("#hosts");
+        grid?.append(...[...grid.children].sort((a, b) => a.id.localeCompare(b.id)));
+        for (const it of copy.querySelectorAll("*")) it.before(" ", it.disabled ? "disabled " : "");
+        // Free space and ages change by themselves. The timer of a page follows them.
+        return copy.textContent.replace(/[0-9.]+ ([KMGT]i?B|s|min|h)(?![a-z])/g, "").trim().split(/\\s+/);
+    })].join(" ");
+    const end = new Promise((resolve) => setTimeout(resolve, 1000 * seconds + 1, "end"));
+    for (;;) {
+        const next = new Promise((resolve) => main.addEventListener("refreshed", resolve, { once: true }));
+        const html = await (await fetch(location.href, { cache: "no-store" })).text();
+        const reloaded = shown(new DOMParser().parseFromString(html, "text/html"));
+        const isOver = shown(document) !== reloaded && await Promise.race([next, end]) === "end";
+        if (isOver || shown(document) === reloaded) return [shown(document), reloaded];
+    }
+})(); }"""
+
+
+@pytest.fixture(scope="module")
+def dashboard(tmp_path_factory):
+    with open_dashboard(tmp_path_factory.mktemp("live"), 3) as dashboard:
+        yield dashboard
+
+
+@pytest.fixture(scope="module")
+def tabs(chromium, dashboard):
+    with open_context(chromium, dashboard, width=360, motion="reduce") as context:
+        context.add_init_script(NO_TIMERS)
+        found = {"/": context.new_page()}
+        open_page(found["/"], "/")
+        for path in PAGES[1:]:
+            # Tabs that a page opens share its process, which is cheaper.
+            with context.expect_page() as opened:
+                found["/"].evaluate("path => { open(path); }", path)
+            found[path] = opened.value
+            found[path].wait_for_load_state()
+        with never_loaded_again(*(tab for path, tab in found.items() if path != "/ops/1")):
+            yield found
+
+
+def compare(tabs):
+    """Wait until each tab equals its reloaded page. Returns their texts."""
+    texts, stale = {}, {}
+    for tab in tabs.values():
+        tab.evaluate(COMPARE, TIMEOUT)
+    for path, tab in tabs.items():
+        texts[path], reloaded = tab.evaluate("compared")
+        if texts[path] != reloaded:
+            stale[path] = " ".join(unified_diff(texts[path].split(), reloaded.split(), "live", "reloaded"))
+    assert not stale, "\n".join(f"{path}: {words}" for path, words in stale.items())
+    return texts
+
+
+async def write(parts, work):
+    return await parts.store.write(work)
+
+
+async def begin(parts, kind):
+    host = parts.fleet.host(1)
+    rows = parts.sequencer.plan(kind, host, OperationOptions())
+
+    def record(db):
+        end(db)
+        if kind in ROLLOUTS:
+            renewals.start(
+                db, [1, 2], started_by="a test", restart_guests=True, window=None, at=now(), kind=kind
+            )
+        operation = operations.open_(db, host, kind, "a test", now())
+        if kind is Kind.WIPE:
+            wipes.put(db, operation.id, Wipe(disks=()))
+        steps.put(db, operation.id, rows)
+        steps.start_next(db, operation.id, now())
+        return operation.id
+
+    return await parts.store.write(record)
+
+
+def advance(operation_id, db):
+    steps.end_current(db, operation_id, Outcome.DONE, "", now())
+    steps.start_next(db, operation_id, now())
+
+
+def end(db):
+    for one in operations.active(db):
+        operations.close(db, one.id, Outcome.DONE, UNEXPLAINED, now())
+    renewals.end(db, now())
+
+
+@pytest.mark.parametrize("kind", Kind)
+def test_pages_follow_an_operation(dashboard, tabs, kind):
+    """Each one begins with the end of the one before."""
+    operation_id = dashboard.do(begin, kind)
+    open_page(tabs["/ops/1"], f"/ops/{operation_id}")
+    dashboard.do(write, partial(advance, operation_id))
+    assert kind_words(kind) in compare(tabs)["/ops/1"].lower()
+
+
+def test_pages_and_their_numbers_follow_the_cluster(dashboard, tabs):
+    dashboard.do(write, end)
+    numbers = tabs["/manual"].locator(".page-count:visible")
+    expect(numbers).to_have_text(["3 with updates", "1 at risk"])
+    dashboard.do(sighted, Mac.parse("bc:24:11:00:00:01"), "192.0.2.7", "PXE")
+    dashboard.do(see, dead=["pve2"])
+    compare(tabs)
+    dashboard.do(see)
+    dashboard.do(write, lambda db: updates.put_report(db, 3, UpdateReport(at=now(), updates=Updates())))
+    # A node that is not checked yet is not at risk.
+    dashboard.do(write, forecasts.forget)
+    compare(tabs)
+    expect(numbers).to_have_text(["1 discovered", "2 with updates"])
+
+
+def test_no_page_is_left_out(dashboard):
+    for rule in create_app(dashboard.parts).url_map.iter_rules():
+        path = re.sub("<.*?>", "{}", rule.rule)
+        route = next(one for one in ROUTES if re.fullmatch(one.rules, path))
+        if route.page and route.plane is Plane.OPERATOR:
+            assert re.fullmatch("|".join(PAGES + FIXED), path.replace("{}", "1"))
