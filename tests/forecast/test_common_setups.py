@@ -185,3 +185,13 @@ async def test_no_rescue_is_promised_from_a_backup_that_the_dead_server_lacks(si
     for scenario in (await site.look()).scenarios:
         [guest] = (one for one in scenario.guests if one.vmid == 101)
         assert (guest.way, guest.outcome) == ("replacement", "incomplete")
+
+
+async def test_a_replica_does_not_give_way_to_a_backup_that_lacks_the_same_bind_mount(site):
+    backup_server(site, SERVER)
+    site.guest(139, SERVES, on="nas")
+    site.guest(101, "mp0: /srv/media,mp=/media", on="tank")
+    site.back_up(101, "pbs", 20)
+    site.replicate(101, 1)
+    [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
+    assert (guest.way, guest.volumes[0].origin) == ("rescue", "replica")

@@ -43,7 +43,7 @@ def copies(facts: RescueFacts, one: Stranded, coming: Collection[int], whole: Co
     ]
     guest = evolve(guest, volumes=volumes)
     found = [it for it in _at_hand(facts, one, guest) if boot_disk(one.stored) not in it.lacks]
-    if not any(_is_enough(it, guest, facts.at) for it in found):
+    if not any(_is_enough(it, one, facts.at) for it in found):
         later = _later(facts, one, guest, whole if found else coming)
         found += [it for it in later if boot_disk(one.stored) not in it.lacks]
     return [evolve(it, after=tuple(sorted({*after, *it.after}))) for it in found]
@@ -61,10 +61,12 @@ def _at_hand(facts: RescueFacts, one: Stranded, guest: GuestRemains) -> Iterator
         yield from (evolve(it, at=backup.at, backup=backup.volume) for it in _restore(guest, nodes))
 
 
-def _is_enough(copy: Copy, guest: GuestRemains, at: datetime) -> bool:
+def _is_enough(copy: Copy, one: Stranded, at: datetime) -> bool:
+    """What no backup has, like a bind mount, is no reason to wait for one."""
+    guest, is_complete = one.guest, set(copy.lacks).isdisjoint(backed_up(one.stored))
     if copy.source is Source.BACKUP and copy.at is not None:
         return bool(guest.serves) or at - copy.at < FRESH
-    return not copy.lacks or (bool(guest.serves) and copy.source is Source.REPLICA)
+    return is_complete or (bool(guest.serves) and copy.source is Source.REPLICA)
 
 
 def _later(facts: RescueFacts, one: Stranded, guest: GuestRemains, coming: Collection[int]) -> Iterator[Copy]:
