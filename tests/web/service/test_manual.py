@@ -63,8 +63,8 @@ def test_each_page_that_a_message_names_exists():
 
 
 def test_the_readme_lists_every_page():
-    start, *others = manual.pages().values()
-    assert [page.name for page in others if f"({page.path})" not in start.text] == []
+    listed = [page.name for chapter in manual.chapters().values() for page in chapter]
+    assert [manual.START, *listed] == list(manual.pages())
 
 
 @pytest.mark.parametrize(
