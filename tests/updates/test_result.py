@@ -1,5 +1,7 @@
 """What two looks at a node say about an update. `nodes/test_update.py` has the real dpkg."""
 
+import fcntl
+
 import pytest
 from attrs import evolve
 
@@ -12,6 +14,8 @@ from provd.updates.result.look import look
 
 INDEX = "var/log/pve/tasks/index"
 GUEST = Guest(vmid=100, kind="qemu", node="pve1", name="files", status="running")
+STOPPED, ELSEWHERE = evolve(GUEST, status="stopped"), evolve(GUEST, node="pve2")
+CAME_AND_WAS_OFF = [("qmstart", 50), ("qmshutdown", 100), ("qmstart", 135)]
 
 
 def task(kind, at, status="OK"):
@@ -31,11 +35,13 @@ def node(tmp_path):
     return root
 
 
-async def happened(node, tasks, /, guest=GUEST, *, kept_running=False, **later):
+async def happened(node, tasks, /, guest=GUEST, *, kept_running=False, meanwhile=lambda: None, **later):
     first = await look(node.run, "1")
+    meanwhile()
     (node.root / INDEX).rename(node.root / f"{INDEX}.1")
     node.put(INDEX, "".join(task(*one) for one in tasks))
-    looks = Looks(node="pve1", run_name="1", first=first, last=await look(node.run, "1"), guests=(guest,))
+    ran = (guest,) if guest.status == "running" else ()
+    looks = Looks(node="pve1", run_name="1", first=first, last=await look(node.run, "1"), guests=ran)
     found = interrupted(looks, [evolve(guest, **later)], kept_running=kept_running)
     return "".join(map(str, found)).removeprefix("100 files ")
 
@@ -58,6 +64,15 @@ async def happened(node, tasks, /, guest=GUEST, *, kept_running=False, **later):
         ([], {"guest": evolve(GUEST, node="pve2"), "status": "stopped"}, ""),
         ([], {"status": "stopped", "kept_running": True}, "was not back at the end"),
         ([], {"status": "unknown"}, "was not back at the end"),
+        ([("qmreset", 100)], {"kept_running": True}, "was off"),
+        ([("qmstart", 50), ("qmigrate", 100), ("qmstart", 200)], {}, "may have been interrupted"),
+        (CAME_AND_WAS_OFF, {"guest": STOPPED, "status": "running"}, "was off for 40 s"),
+        (CAME_AND_WAS_OFF, {"guest": ELSEWHERE, "node": "pve1"}, "was off for 40 s"),
+        (CAME_AND_WAS_OFF[:2], {"guest": STOPPED}, "was not back at the end"),
+        (CAME_AND_WAS_OFF[:1], {"guest": STOPPED, "status": "running"}, ""),
+        (CAME_AND_WAS_OFF[:1], {"guest": ELSEWHERE, "node": "pve1"}, "migrated live"),
+        ([("qmigrate", 100)], {"guest": STOPPED}, ""),
+        ([("qmstart", 50), ("qmstop", 60)], {"guest": ELSEWHERE}, ""),
     ],
 )
 async def test_the_tasks_of_the_node_tell_what_happened_to_a_guest(node, tasks, how, said):
@@ -67,6 +82,27 @@ async def test_the_tasks_of_the_node_tell_what_happened_to_a_guest(node, tasks, 
 async def test_a_task_that_still_runs_proves_nothing(node):
     node.put("var/log/pve/tasks/active", f"{task('qmigrate', 100).split()[0]} 0\n")
     assert await happened(node, [], kept_running=True) == "may have been interrupted"
+
+
+async def test_a_cancelled_restart_can_still_shut_a_guest_down(node):
+    with node.put("run/provd-restart-1/lock", "").open() as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        assert await happened(node, [], kept_running=True) == "may have been interrupted"
+    assert await happened(node, [], kept_running=True) == ""
+
+
+@pytest.mark.parametrize(
+    ("file", "text"),
+    [
+        ("run/qemu-server/100.pid", "{}\n"),
+        ("proc/net/unix", "0000: 00000002 00000000 00010000 0001 01 {} @/var/lib/lxc/100/command\n"),
+    ],
+)
+async def test_a_guest_can_start_again_without_a_task(node, file, text):
+    node.put(file, text.format(7))
+    assert await happened(node, [], kept_running=True) == ""
+    said = await happened(node, [], kept_running=True, meanwhile=lambda: node.put(file, text.format(8)))
+    assert said == "was off"
 
 
 @pytest.mark.parametrize("query", ["echo package installed dpkg amd64 1.22; exit 2", "exit 0"])

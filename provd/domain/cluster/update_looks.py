@@ -2,8 +2,9 @@
 
 from collections.abc import Iterator, Mapping, Sequence
 from enum import StrEnum
+from itertools import dropwhile, pairwise
 
-from attrs import evolve, frozen
+from attrs import Factory, evolve, frozen
 
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.update_results import GuestResult, Interruption, UpdateResult
@@ -17,7 +18,7 @@ class GuestTask:
     upid: str
     vmid: int
     verb: str
-    """`start`, `shutdown`, `stop`, `reboot` or `migrate`."""
+    """`start`, `shutdown`, `stop`, `reboot`, `reset` or `migrate`."""
     began: int
     ended: int | None
     """Both are Unix times of the node."""
@@ -36,6 +37,10 @@ class Look:
     """The oldest first."""
     is_busy: bool = False
     """This operation's apt or dpkg still runs."""
+    stops_guests: bool = False
+    """A restart, also a cancelled one, still shuts guests down or starts them again."""
+    processes: Mapping[str, str] = Factory(dict)
+    """By the ID of a running guest: a value that changes each time it starts."""
 
 
 class Awaited(StrEnum):
@@ -83,31 +88,40 @@ def interrupted(
     """`kept_running`: the last look is fresh, and shows that the node has not restarted."""
     if looks.guests is None or now is None:
         return None
-    after, found = {one.vmid: one for one in now}, []
-    for guest in looks.guests:
-        later = after.get(guest.vmid)
-        if later is None or looks.node not in (guest.node, later.node):
+    places, found = {one.vmid: one.node for one in looks.guests}, []
+    is_calm = kept_running and not (looks.last and looks.last.stops_guests)
+    for guest in now:
+        tasks, ran_here = _new_tasks(looks, guest.vmid), places.get(guest.vmid) == looks.node
+        if not ran_here:  # It counts from the task that has started it here.
+            tasks = list(dropwhile(lambda one: not (one.verb == "start" and one.succeeded), tasks or ()))[1:]
+        has_come = not ran_here and guest.vmid in places and guest.node == looks.node
+        # A live migration that fails also starts and stops the guest on its target.
+        was_here = any(guest.node == looks.node or one.verb == "migrate" for one in tasks or ())
+        if not (ran_here or has_come or was_here):
             continue
-        tasks = _new_tasks(looks, guest.vmid)
-        if later.status in ("stopped", "unknown"):
-            how: Interruption | None = Interruption.NOT_BACK
-        elif guest.node != looks.node:  # The tasks of its return are in the log of another node.
+        how = Interruption.NOT_BACK if guest.status in ("stopped", "unknown") else _by_tasks(guest, tasks)
+        if how is None and has_come:  # The tasks of its return are in the log of another node.
             how = Interruption.UNKNOWN if guest.vmid in looks.may_restart else Interruption.MIGRATED
             how = Interruption.RESTARTED if guest.kind == "lxc" else how
-        else:
-            how = _by_tasks(guest, tasks)
-        if how is None and kept_running and later.node == looks.node:
-            continue
+        if how is None and is_calm and guest.node == looks.node:
+            if not _has_new_process(looks, guest.vmid):
+                continue
+            how = Interruption.OFF
         found.append(
             GuestResult(
                 vmid=guest.vmid,
                 name=guest.name,
                 interruption=how or Interruption.UNKNOWN,
                 off_seconds=_off_seconds(tasks or ()) if how is Interruption.OFF else None,
-                left_on=later.node if later.node != looks.node else "",
+                left_on=guest.node if guest.node != looks.node else "",
             )
         )
     return tuple(sorted(found, key=lambda one: (list(Interruption).index(one.interruption), one.vmid)))
+
+
+def _has_new_process(looks: Looks, vmid: int) -> bool:
+    old, new = (one.processes.get(str(vmid)) if one else None for one in (looks.first, looks.last))
+    return None not in (old, new) and old != new
 
 
 def _new_tasks(looks: Looks, vmid: int) -> list[GuestTask] | None:
@@ -121,11 +135,13 @@ def _by_tasks(guest: Guest, tasks: Sequence[GuestTask] | None) -> Interruption |
     """None: they show no interruption."""
     if tasks is None or any(one.ended is None for one in tasks):
         return Interruption.UNKNOWN
-    done = {one.verb for one in tasks if one.succeeded}
+    done = [one.verb for one in tasks if one.succeeded]
     if "migrate" in done:
-        # A live migration also has a task that starts the guest on its target.
-        is_live = guest.kind != "lxc" and done <= {"migrate", "start"}
-        return Interruption.MIGRATED if is_live else Interruption.RESTARTED
+        if guest.kind == "lxc" or set(done) - {"migrate", "start"}:
+            return Interruption.RESTARTED
+        # A live migration also has a task that starts the guest on its target. No other start fits.
+        is_live = all("migrate" in pair for pair in pairwise(["start", *done]))
+        return Interruption.MIGRATED if is_live else Interruption.UNKNOWN
     if done:
         return Interruption.OFF
     # The migration of a container can fail after it has shut the container down.
@@ -134,7 +150,7 @@ def _by_tasks(guest: Guest, tasks: Sequence[GuestTask] | None) -> Interruption |
 
 def _off_seconds(tasks: Sequence[GuestTask]) -> int | None:
     gaps = list(_gaps([one for one in tasks if one.succeeded]))
-    return None if None in gaps else sum(filter(None, gaps))
+    return None if None in gaps or not gaps else sum(filter(None, gaps))
 
 
 def _gaps(tasks: Sequence[GuestTask]) -> Iterator[int | None]:

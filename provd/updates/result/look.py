@@ -15,7 +15,7 @@ from provd.updates.replies import named_facts
 _SCRIPT = HEAD + LIST_INSTALLED + files(__package__).joinpath("look.sh").read_text()
 _TASK = re.compile(
     r"(?P<upid>UPID:[^:]+:\w+:\w+:(?P<began>[0-9A-F]{8}):(?:qm?|vz)"
-    r"(?P<verb>start|shutdown|stop|reboot|migrate):(?P<vmid>[0-9]{1,9}):\S*)"
+    r"(?P<verb>start|shutdown|stop|reboot|reset|migrate):(?P<vmid>[0-9]{1,9}):\S*)"
     r"(?: (?P<ended>[0-9A-F]{8}) (?P<succeeded>OK|WARNINGS)?)?"
 )
 
@@ -35,6 +35,8 @@ async def look(run: Run, run_name: str, *, after_apt: bool = False) -> Look:
         offered=_offered(found["offered"]) if "offered" in found["read"] else None,
         tasks=_tasks(found["task"]) if "tasks" in found["read"] else None,
         is_busy=bool(found["busy"]),
+        stops_guests=bool(found["stopping"]),
+        processes=dict(line.partition(" ")[::2] for line in found["process"]),
     )
 
 

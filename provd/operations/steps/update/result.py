@@ -111,6 +111,7 @@ async def _compare(context: Context, looks: Looks, seconds: float) -> tuple[Upda
         if looks.awaited is not Awaited.RESTART:
             result = with_boot(result, looks.first, found)
     is_partial = found is None or found.versions is None or found.is_busy or looks.awaited is not None
+    is_partial = is_partial or (found is not None and found.stops_guests)
     kept_running = found is not None and result.restarted is False
     result = evolve(result, guests=interrupted(looks, guests, kept_running=kept_running))
     return evolve(result, is_partial=is_partial and result.is_recorded), looks
