@@ -99,6 +99,8 @@ class Scheduled:
     closes_at: datetime
     claim: Callable[[Change], None]
     """Runs in the transaction that starts it, and can refuse that."""
+    offline: Sequence[str]
+    """The nodes that it leaves out."""
 
 
 @define
@@ -197,6 +199,7 @@ class ClusterRenewer:
                 unarchived={report.host_id: facts.restoration.unarchived for report, facts in checked},
                 closes_at=scheduled.closes_at if scheduled is not None else None,
                 troubles=troubles,
+                offline=scheduled.offline if scheduled is not None else (),
             )
             names = ", ".join(report.hostname for report, _ in checked)
             _note(change, Event.CLUSTER_RENEWAL_STARTED, f"{by} started {title_of(kind)}: {names}")

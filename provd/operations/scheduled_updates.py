@@ -251,7 +251,8 @@ class UpdateScheduler:
         for host in chosen:
             self._refuse_failed_kernel(host)
         request = evolve(request, hosts=tuple(host.id for host in chosen))
-        await self.renewer.start(request, STARTED_BY, Kind.UPDATE, Scheduled(opening.closes_at, claim))
+        scheduled = Scheduled(opening.closes_at, claim, skipped)
+        await self.renewer.start(request, STARTED_BY, Kind.UPDATE, scheduled)
         return True
 
     def _refuse_failed_kernel(self, host: Host) -> None:

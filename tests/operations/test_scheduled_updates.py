@@ -29,7 +29,7 @@ from provd.preflight.preflight import PreflightReport
 from provd.preflight.protection import Protection
 from provd.store import activity, hosts, operations
 from provd.store.change_signal import ChangeSignal
-from provd.store.cluster import node_readings, updates
+from provd.store.cluster import node_readings, update_history, updates
 from provd.store.cluster import schedule as stored
 from provd.store.host_changes import Fleet
 
@@ -424,6 +424,8 @@ async def test_a_spare_node_that_stays_off_does_not_prevent_the_others(lab, auto
     await lab.run_until(DAY)
     assert (lab.started, lab.result) == ([("pve2", True)], "done")
     assert any("get no updates: pve1" in line for line in lab.notified)
+    [run] = lab.fleet.store.read(update_history.history).runs
+    assert (run.state, run.reason) == ("unfinished", "pve1 was offline")
 
 
 async def test_a_rollout_pauses_for_a_new_trouble_until_the_operator_accepts_it(lab, autojump_clock):

@@ -1,5 +1,6 @@
 """Renewals of the cluster: their hosts in order, each with its last rebuild since the renewal started."""
 
+import json
 from collections.abc import Mapping, Sequence
 from datetime import datetime
 from itertools import takewhile
@@ -32,13 +33,16 @@ def start(
     unarchived: Mapping[HostId, frozenset[str] | None] = MappingProxyType({}),
     closes_at: datetime | None = None,
     troubles: frozenset[str] = frozenset(),
+    offline: Sequence[str] = (),
 ) -> None:
-    """Raises `Conflict` if there is an active one."""
+    """Raises `Conflict` if there is an active one. `offline` names the nodes that therefore get no turn."""
     require_none(db)
+    nodes = {hosts.get(db, one).hostname: "" for one in host_ids} | dict.fromkeys(offline, "offline")
     cursor = db.execute(
         "INSERT INTO renewals"
         " (started_by, started_at, restart_guests, window, kind, restore, accept_untested, restart_hosts,"
-        " shut_down_guests, closes_at, accepted_troubles) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        " shut_down_guests, closes_at, accepted_troubles, nodes, after_operation)"
+        " SELECT ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
         (
             started_by,
             timestamp(at),
@@ -51,6 +55,7 @@ def start(
             shut_down_guests,
             timestamp(closes_at) if closes_at is not None else None,
             safeguards.to_json(troubles),
+            json.dumps(nodes),
         ),
     )
     db.executemany(
@@ -186,10 +191,18 @@ def resume(db: Db) -> None:
 
 def leave_out(db: Db, host_id: HostId) -> None:
     db.execute(
+        "UPDATE renewals SET nodes = json_patch(nodes, json_object(?, 'left out')) WHERE ended_at IS NULL",
+        (hosts.get(db, host_id).hostname,),
+    )
+    db.execute(
         "DELETE FROM renewal_hosts WHERE host_id = ? AND renewal_id = (SELECT max(id) FROM renewals)",
         (host_id,),
     )
 
 
 def end(db: Db, at: datetime) -> None:
-    db.execute("UPDATE renewals SET ended_at = ?, paused = '' WHERE ended_at IS NULL", (timestamp(at),))
+    db.execute(
+        "UPDATE renewals SET ended_at = ?, paused = '',"
+        " last_operation = (SELECT coalesce(max(id), 0) FROM operations) WHERE ended_at IS NULL",
+        (timestamp(at),),
+    )

@@ -63,7 +63,8 @@ def run_in(db: Db, opening: Opening) -> Run | None:
 
 def add_run(db: Db, opening: Opening, run: Run) -> None:
     db.execute(
-        "INSERT INTO scheduled_runs (opening, at, result, message) VALUES (?, ?, ?, ?)",
+        "INSERT INTO scheduled_runs (opening, at, result, message, after_operation)"
+        " SELECT ?, ?, ?, ?, coalesce(max(id), 0) FROM operations",
         (opening.name, timestamp(run.at), run.result, run.message),
     )
 

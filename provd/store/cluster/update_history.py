@@ -5,8 +5,8 @@ None of these rows expires, and the history reads nothing from the log, which do
 
 import json
 import sqlite3
-from bisect import bisect_right
-from collections.abc import Sequence
+from bisect import bisect_left
+from collections.abc import Mapping, Sequence
 from datetime import datetime
 
 from attrs import Factory, evolve, frozen
@@ -21,13 +21,14 @@ from provd.store.database import Db, moment, optional_moment, timestamp
 
 _ROLLOUTS = """
     SELECT 'rollout' AS type, renewals.id, kind, started_by, started_at, ended_at, paused, closes_at,
-           result, message
+           result, message, nodes, renewals.after_operation, last_operation
       FROM renewals LEFT JOIN scheduled_runs ON at = ended_at AND result IN ('failed', 'unfinished')
-     WHERE kind IN ('update', 'restart') ORDER BY started_at, renewals.id"""
+     WHERE kind IN ('update', 'restart') ORDER BY renewals.after_operation, renewals.id"""
 _OPERATIONS = """
-    SELECT 'operation' AS type, id, kind, started_at FROM operations WHERE kind IN ('update', 'restart')"""
+    SELECT 'operation' AS type, id, kind, hostname, started_at FROM operations
+     WHERE kind IN ('update', 'restart')"""
 _WINDOWS = """
-    SELECT 'window' AS type, id, at AS started_at, result, message FROM scheduled_runs
+    SELECT 'window' AS type, id, at AS started_at, result, message, after_operation FROM scheduled_runs
      WHERE result IN ('not_started', 'up_to_date')"""
 
 
@@ -37,6 +38,20 @@ class _Outline:
 
     row: sqlite3.Row
     ids: list[OperationId] = Factory(list)
+    nodes: Mapping[str, str] = Factory(dict)
+    """Those of a rollout, each with the reason why it was taken out, if it was."""
+
+    def includes(self, operation: sqlite3.Row) -> bool:
+        """For an operation that has started after this rollout."""
+        last = self.row["last_operation"]
+        is_meant = operation["kind"] == self.row["kind"] and operation["hostname"] in self.nodes
+        return is_meant and (last is None or operation["id"] <= last)
+
+    @property
+    def position(self) -> tuple[float, str, int]:
+        """The clock can be wrong, so it only orders the runs between two operations."""
+        number = min(self.ids) if self.ids else self.row["after_operation"] + 0.5
+        return number, self.row["started_at"], self.row["id"]
 
 
 def history(db: Db, *, package: str = "", limit: int = 20, offset: int = 0) -> History:
@@ -58,36 +73,30 @@ def rollout_ended_at(db: Db, at: datetime) -> UpdateRun | None:
 
 
 def _outlines(db: Db) -> list[_Outline]:
-    """The newest first. An operation belongs to the rollout of its kind during which it has started."""
-    rollouts = [_Outline(row) for row in db.execute(_ROLLOUTS)]
+    """The newest first."""
+    rollouts = [_Outline(row, nodes=json.loads(row["nodes"])) for row in db.execute(_ROLLOUTS)]
     found = [*rollouts, *(_Outline(row) for row in db.execute(_WINDOWS))]
-    starts = [one.row["started_at"] for one in rollouts]
+    starts = [one.row["after_operation"] for one in rollouts]
     for row in db.execute(_OPERATIONS):
-        at = row["started_at"]
-        last = rollouts[count - 1] if (count := bisect_right(starts, at)) else None
-        if last and last.row["kind"] == row["kind"] and at <= (last.row["ended_at"] or at):
+        last = rollouts[count - 1] if (count := bisect_left(starts, row["id"])) else None
+        if last and last.includes(row):
             last.ids.append(row["id"])
         else:
             found.append(_Outline(row, [row["id"]]))
-    return sorted(found, key=lambda one: (one.row["started_at"], one.row["id"]), reverse=True)
+    return sorted(found, key=lambda one: one.position, reverse=True)
 
 
 def _runs(db: Db, outlines: Sequence[_Outline]) -> tuple[UpdateRun, ...]:
     ids = [number for one in outlines for number in one.ids]
     results = update_results.of_each(db, ids)
     attempts = {one.id: Attempt(one, results[one.id]) for one in operations.several(db, ids)}
-    turns = db.execute(
-        """SELECT renewal_id, host_id, hostname FROM renewal_hosts JOIN hosts ON id = host_id
-            WHERE renewal_id IN (SELECT value FROM json_each(?)) ORDER BY position""",
-        (json.dumps([one.row["id"] for one in outlines if one.row["type"] == "rollout"]),),
-    ).fetchall()
 
-    def run(row: sqlite3.Row, own: Sequence[Attempt]) -> UpdateRun:
-        if row["type"] == "rollout":
-            return _rollout(row, own, [one for one in turns if one["renewal_id"] == row["id"]])
-        return _single(own[0]) if own else _window(row)
+    def run(outline: _Outline, own: Sequence[Attempt]) -> UpdateRun:
+        if outline.row["type"] == "rollout":
+            return _rollout(outline.row, own, outline.nodes)
+        return _single(own[0]) if own else _window(outline.row)
 
-    return tuple(run(one.row, [attempts[number] for number in sorted(one.ids)]) for one in outlines)
+    return tuple(run(one, [attempts[number] for number in sorted(one.ids)]) for one in outlines)
 
 
 def _window(row: sqlite3.Row) -> UpdateRun:
@@ -116,10 +125,10 @@ def _single(attempt: Attempt) -> UpdateRun:
     )
 
 
-def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], turns: Sequence[sqlite3.Row]) -> UpdateRun:
+def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], nodes: Mapping[str, str]) -> UpdateRun:
     last = {one.operation.hostname: one.operation for one in attempts}.values()
-    reached = {one.operation.host_id for one in attempts}
-    waiting = tuple(one["hostname"] for one in turns if one["host_id"] not in reached)
+    reached = {one.hostname for one in last}
+    waiting = tuple(name for name in nodes if name not in reached)
     ended_at, reason = optional_moment(row["ended_at"]), ""
     if ended_at is None or any(one.active for one in last):
         state, reason, ended_at = RunState.PAUSED if row["paused"] else RunState.RUNNING, row["paused"], None
@@ -130,9 +139,12 @@ def _rollout(row: sqlite3.Row, attempts: Sequence[Attempt], turns: Sequence[sqli
         state = RunState.FAILED if has_failed else RunState.CANCELLED
         reason = "; ".join(f"{one.hostname}: {one.reason.cause.rstrip('.')}" for one in broken)
     elif waiting or not attempts:
-        state, reason = RunState.UNFINISHED, f"it ended before {', '.join(waiting) or 'the first node'}"
+        late = ", ".join(name for name in waiting if not nodes[name]) if waiting else "the first node"
+        state, reason = RunState.UNFINISHED, late and f"it ended before {late}"
     else:
         state = RunState.DONE
+    if taken_out := [f"{name} was {nodes[name]}" for name in waiting if nodes[name]]:
+        reason = "; ".join(filter(None, [reason.rstrip("."), *taken_out]))
     return UpdateRun(
         key=f"rollout-{row['id']}",
         kind=Kind(row["kind"]),

@@ -19,8 +19,8 @@ from provd.domain.errors import Reason
 from provd.domain.operations import Kind, Outcome
 from provd.notifications.messages import news_of
 from provd.notifications.update_results import with_result
-from provd.store import operations
-from provd.store.cluster import renewals, schedule, update_results
+from provd.store import hosts, operations
+from provd.store.cluster import renewals, schedule, update_history, update_results
 from provd.web.http import server
 from web.page_lab import app_of, get, register
 
@@ -114,6 +114,40 @@ async def test_lists_each_kind_of_run_page_by_page(parts):
     assert (old["summary"], old["packages"], old["guests"]) == ("changes not recorded", None, None)
     assert (await get(parts, f"{HISTORY}?offset=-1")).status_code in (400, 422)
     assert (await get(parts, "/api/operations/7/result")).status_code == 404
+
+
+async def rollout(parts, meanwhile, *, count=2, day=9):
+    """It has the first `count` hosts, and updates pve1 on day 9. Returns the newest two summaries."""
+
+    def write(db):
+        one, two = hosts.everyone(db)
+        options = {"started_by": "anna", "restart_guests": False, "window": None, "kind": Kind.UPDATE}
+        renewals.start(db, [one.id, two.id][:count], at=at(day), **options)
+        add(db, one, at(9))
+        meanwhile(db, two)
+        renewals.end(db, at(day, 20))
+
+    await parts.store.write(write)
+    return [one.summary for one in parts.store.read(update_history.history).runs[:2]]
+
+
+@pytest.mark.parametrize(
+    ("drop", "why"), [(renewals.leave_out, "pve2 was left out"), (hosts.remove, "it ended before pve2")]
+)
+async def test_a_rollout_that_has_lost_a_node_is_not_done(parts, drop, why):
+    said, _ = await rollout(parts, lambda db, two: drop(db, two.id))
+    assert said == f"pve1, 20 min, unfinished: {why}"
+
+
+async def test_the_update_of_another_node_is_no_part_of_a_rollout(parts):
+    said = await rollout(parts, lambda db, two: add(db, two, at(9, 10), cause="no answer"), count=1)
+    assert said == ["pve2, 5 min, failed: no answer", "pve1, 20 min, done"]
+
+
+async def test_a_clock_that_was_ahead_changes_neither_the_runs_nor_their_order(parts):
+    await parts.store.write(lambda db: add_window(db, 30, RunResult.NOT_STARTED, "the clock is wrong"))
+    said = await rollout(parts, lambda db, two: add(db, two, at(9, 10)), day=20)
+    assert said == ["2 nodes, 20 min, done", "skipped: the clock is wrong"]
 
 
 async def test_the_filter_matches_names_and_says_what_it_cannot_see(parts):
