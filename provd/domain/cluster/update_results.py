@@ -200,6 +200,15 @@ class UpdateRun:
         """Like `3 nodes, 24 min, done` or `skipped: pve2 is offline`."""
         return ", ".join(self._facts())
 
+    @property
+    def flaw(self) -> str:
+        """Why a run that is done is no full success, like `104 files was not back at the end`."""
+        last = {one.operation.hostname: one.result for one in self.attempts}.values()
+        off = [
+            str(one) for it in last for one in it.guests or () if one.interruption is Interruption.NOT_BACK
+        ]
+        return listed(off) if self.state is RunState.DONE else ""
+
     def _facts(self) -> Iterator[str]:
         if nodes := {one.operation.hostname for one in self.attempts}:
             who = counted(nodes, "node") if len(nodes) > 1 else nodes.pop()
@@ -208,6 +217,8 @@ class UpdateRun:
                 seconds = max(0.0, (self.ended_at - self.started_at).total_seconds())
                 yield duration(seconds if seconds < 60 else round(seconds / 60) * 60)
         yield ending(self.state.replace("_", " "), self.reason)
+        if self.flaw:
+            yield f"but {self.flaw}"
 
 
 @frozen(kw_only=True)

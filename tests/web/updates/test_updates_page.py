@@ -11,6 +11,7 @@ from provd.absence.guest_plan import GuestPlan
 from provd.config.provisioning import load_config
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.placement import Placement, Way
+from provd.domain.cluster.update_results import GuestResult, Interruption
 from provd.domain.cluster.updates import Package
 from provd.domain.health import Contact
 from provd.domain.roles import Role
@@ -146,6 +147,14 @@ async def test_a_rollout_shows_the_step_of_each_node(parts, path):
     assert "POST /resume" in (await look(parts, path)).all("data-renewal")
 
 
+async def test_an_update_that_has_left_a_guest_off_is_not_green(parts):
+    off = GuestResult(vmid=104, name="files", interruption=Interruption.NOT_BACK)
+    await past_update(parts, await cluster_of(parts, CURRENT), 2, evolve(RESULT, guests=(off,)))
+    page = await look(parts)
+    assert page.by_id("rollout-1")["data-state"] == "flawed"
+    assert page.text.count("done, but 104 files was not back at the end") == 2
+
+
 async def test_the_last_update_is_open_and_failures_stay(parts):
     hosts = await cluster_of(parts, CURRENT, CURRENT)
     await past_update(parts, hosts, 9, failure="apt failed")
@@ -155,7 +164,7 @@ async def test_the_last_update_is_open_and_failures_stay(parts):
     assert "Skipped: pve2 is offline" in page.text
     assert "open" in page.by_id("rollout-2")
     assert page.by_id("rollout-1")["data-state"] == "failed"
-    assert "before the turn of pve2" in page.text
+    assert "did not reach pve2" in page.text
     for words in (f"{OLD} → {NEW}", "9.1.1 → 9.1.4", "files was off for 40 s", "/etc/lvm/lvm.conf"):
         assert words in page.text
         assert words in (await look(parts, "/ops/2")).text
