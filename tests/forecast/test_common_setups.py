@@ -187,11 +187,12 @@ async def test_no_rescue_is_promised_from_a_backup_that_the_dead_server_lacks(si
         assert (guest.way, guest.outcome) == ("replacement", "incomplete")
 
 
-async def test_a_replica_does_not_give_way_to_a_backup_that_lacks_the_same_bind_mount(site):
+@pytest.mark.parametrize(("hours", "origin"), [(1, "replica"), (900, "backup")])
+async def test_only_an_old_replica_gives_way_to_a_backup_that_lacks_the_same_bind_mount(site, hours, origin):
     backup_server(site, SERVER)
     site.guest(139, SERVES, on="nas")
     site.guest(101, "mp0: /srv/media,mp=/media", on="tank")
     site.back_up(101, "pbs", 20)
-    site.replicate(101, 1)
+    site.replicate(101, hours)
     [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
-    assert (guest.way, guest.volumes[0].origin) == ("rescue", "replica")
+    assert (guest.way, guest.volumes[0].origin) == ("rescue", origin)

@@ -62,11 +62,12 @@ def _at_hand(facts: RescueFacts, one: Stranded, guest: GuestRemains) -> Iterator
 
 
 def _is_enough(copy: Copy, one: Stranded, at: datetime) -> bool:
-    """What no backup has, like a bind mount, is no reason to wait for one."""
-    guest, is_complete = one.guest, set(copy.lacks).isdisjoint(backed_up(one.stored))
+    """What no backup has, like a bind mount, is no reason to pass over a fresh copy."""
+    guest, is_fresh = one.guest, copy.at is None or at - copy.at < FRESH
     if copy.source is Source.BACKUP and copy.at is not None:
-        return bool(guest.serves) or at - copy.at < FRESH
-    return is_complete or (bool(guest.serves) and copy.source is Source.REPLICA)
+        return bool(guest.serves) or is_fresh
+    is_as_good = is_fresh and set(copy.lacks).isdisjoint(backed_up(one.stored))
+    return not copy.lacks or is_as_good or (bool(guest.serves) and copy.source is Source.REPLICA)
 
 
 def _later(facts: RescueFacts, one: Stranded, guest: GuestRemains, coming: Collection[int]) -> Iterator[Copy]:
