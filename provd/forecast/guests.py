@@ -10,7 +10,7 @@ from attrs import Factory, evolve, frozen
 
 from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.status.guest_config import is_true
-from provd.domain.cluster.fates import Backup, GuestRemains, Place, Replica, VolumeFate
+from provd.domain.cluster.fates import Backup, GuestRemains, Place, Replica, VolumeFate, better_replica
 from provd.domain.forecast.result import Cause, Failure, GuestForecast, Origin, Reason, VolumeForecast, Way
 from provd.domain.rescue.plan import Loss, PlannedGuest, Source, Verdict
 from provd.domain.text.wording import guest_label, listed
@@ -39,17 +39,17 @@ class Ways:
         for row in rows:
             moment = self.moment(Way.RESCUE)
             stored, guest = stranded[row.vmid].stored, stranded[row.vmid].guest
-            if not row.target:
+            if row.target and guest.is_in_hands_of_ha and guest.replica and not guest.replica_lacks:
+                # HA starts the replica before anybody can restore a newer backup.
+                row = evolve(row, source=Source.REPLICA, target=guest.replica.node)
+            if row.target and row.after:
+                guest = (await moment.fate(stored, row.backup)).guest
+                if row.source is Source.BACKUP and (replica := better_replica(guest)) is not None:
+                    row = evolve(row, source=Source.REPLICA, target=replica.node)
+            if not row.target or _waits_in_vain(row, guest):
                 for copy in (one for one in (guest.replica, guest.backup) if one is not None):
                     self._keep(await _judge(moment, stored, guest, copy, Way.BY_HAND))
                 continue
-            if guest.is_in_hands_of_ha and guest.replica is not None and not guest.replica_lacks:
-                # HA starts the replica before anybody can restore a newer backup.
-                row = evolve(row, source=Source.REPLICA, target=guest.replica.node)
-            if row.after:
-                guest = (await moment.fate(stored, row.backup)).guest
-                if _waits_in_vain(row, guest):
-                    continue
             found = await _judge(moment, stored, guest, _copy_of(row, guest), Way.RESCUE)
             self._keep(_as_planned(found, row, guest) if found.way is Way.RESCUE else found)
 
@@ -124,9 +124,11 @@ def _behind(guest: GuestForecast) -> int:
 
 
 def _waits_in_vain(row: PlannedGuest, guest: GuestRemains) -> bool:
-    """The plan hopes for a backup on a server that is down. Without one, the guest stays on its node."""
+    """The plan hopes for a backup on a server that is down. Without a useful one, the guest stays."""
     needed = {one.key for one in guest.volumes if not (one.is_found or one.is_path)}
-    return _copy_of(row, guest) is None and bool(needed - {one.key for one in row.losses})
+    needed -= {one.key for one in row.losses}
+    is_useless = (copy := _copy_of(row, guest)) is None or needed.isdisjoint(copy.holds)
+    return bool(row.after and needed) and is_useless
 
 
 def _copy_of(row: PlannedGuest, guest: GuestRemains) -> Copy:
@@ -140,7 +142,7 @@ def _as_planned(found: GuestForecast, row: PlannedGuest, guest: GuestRemains) ->
     there = {one.key for one in guest.volumes if one.is_found} | {one.key for one in row.losses}
     copied = {one.key for one in found.volumes if one.data_at}
     more = (
-        Loss(one.key, f"{one.name} is not in its backup")
+        Loss(one.key, f"{one.name} is not in its {'replica' if row.source is Source.REPLICA else 'backup'}")
         for one in guest.volumes
         if one.key not in there | copied
     )

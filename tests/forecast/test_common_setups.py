@@ -178,10 +178,14 @@ async def test_a_server_is_not_promised_the_newer_backup_for_which_it_does_not_w
     assert ways(await site.look(), 101)[0] == "replacement backup:100 data_disk"
 
 
-async def test_no_rescue_is_promised_from_a_backup_that_the_dead_server_lacks(site):
+@pytest.mark.parametrize("has_the_root", [False, True])
+async def test_no_rescue_is_promised_from_a_backup_that_the_dead_server_lacks(site, has_the_root):
     backup_server(site, SERVER)
     site.guest(139, SERVES, on="nas")
-    site.guest(101, f"{DATA},backup=1".replace("tank", "local-lvm"), on="nas")
+    site.guest(101, f"{DATA},backup=0".replace("tank", "local-lvm"), on="nas")
+    if has_the_root:
+        site.back_up(101, "pbs", 5)
+    site.configs[101] = site.configs[101].replace("backup=0", "backup=1")
     for scenario in (await site.look()).scenarios:
         [guest] = (one for one in scenario.guests if one.vmid == 101)
         assert (guest.way, guest.outcome) == ("replacement", "incomplete")
@@ -196,3 +200,15 @@ async def test_only_an_old_replica_gives_way_to_a_backup_that_lacks_the_same_bin
     site.replicate(101, hours)
     [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
     assert (guest.way, guest.volumes[0].origin) == ("rescue", origin)
+
+
+@pytest.mark.parametrize("hours", [0, 900])
+async def test_an_old_replica_serves_if_the_awaited_backup_is_missing_or_older(site, hours):
+    backup_server(site, SERVER)
+    site.guest(139, SERVES, on="nas")
+    site.guest(101, "mp0: /srv/media,mp=/media", on="tank")
+    if hours:
+        site.back_up(101, "pbs", hours)
+    site.replicate(101, 500)
+    [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
+    assert (guest.way, guest.volumes[0].origin, guest.target) == ("rescue", "replica", "pve2")

@@ -47,3 +47,15 @@ async def test_guests_come_back_whose_disks_or_backups_are_out_of_reach_at_first
     with trio.fail_after(3 * TIMEOUT):
         assert await findings_in(tmp_path, home) == []
     assert "pve3# pvesr disable 107-0 && " in capsys.readouterr().out
+
+
+async def test_a_rescue_restores_no_awaited_backup_that_is_older_than_the_replica(tmp_path, capsys):
+    nodes = ("pve1", "pve2")
+    keeper = Guest(vmid=100, name="keeper", node="pve2", kind="lxc", disks=(Disk("rootfs", "nas"),))
+    app = evolve(keeper, vmid=101, name="app", disks=(Disk("rootfs", "tank"), Disk("mp0", "/tank", False)))
+    app = evolve(app, backups=(Backup("pbs", 30 * DAY),), replica="pve1", replica_age=3 * DAY)
+    storages = dict.fromkeys(("local", "local-lvm", "tank", "nas", "pbs"), nodes)
+    home = Homelab(nodes=nodes, storages=storages, victim="pve2", failure="machine", guests=(keeper, app))
+    with trio.fail_after(3 * TIMEOUT):
+        assert await findings_in(tmp_path, home) == []
+    assert "no backup that is newer than its replica" in capsys.readouterr().out

@@ -324,6 +324,11 @@ def _beats_replica(guest: GuestRemains) -> bool:
     return backup.at > replica.at or not backup.holds.isdisjoint(guest.replica_lacks)
 
 
+def better_replica(guest: GuestRemains) -> Replica | None:
+    """For a backup that the plan of a rescue could not read: it can turn out to be missing, or older."""
+    return None if guest.is_backup_chosen or (guest.backup and _beats_replica(guest)) else guest.replica
+
+
 def _what_a_restore_does(split: VolumeSplit, backup: Backup) -> Iterator[str]:
     if keys := ", ".join(split.doubtful):
         yield f"On its own node, a restore has to wait until {keys} is found or known to be gone."

@@ -16,7 +16,7 @@ from provd.cluster.replace.moves import UnfinishedMove
 from provd.cluster.replace.remains import StoredGuest
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import HaService
-from provd.domain.cluster.fates import Backup, Place, Replica, in_older_backups, restoration
+from provd.domain.cluster.fates import Backup, Place, Replica, better_replica, in_older_backups, restoration
 from provd.domain.cluster.guest_progress import GuestProgress, GuestStage
 from provd.domain.cluster.guest_tasks import GuestAction, GuestOrder
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -170,6 +170,11 @@ class GuestActions:
     async def _restore_on_target(self, look: Look) -> Look:
         context, order, guest = self.context, self.order, look.found.guest
         parts = restoration(guest, elsewhere=True)
+        if (replica := better_replica(guest)) is not None:
+            raise ClusterFailed(
+                f"provd has found no backup that is newer than its replica on {replica.node}. "
+                f"The plan of `provd host rescue {context.host.hostname}` now offers that if it can start"
+            )
         if guest.backup is None or set(parts.doubtful) - set(order.without):
             raise ClusterFailed(f"provd does not restore it. {look.found.message}")
         local = (one for one in guest.volumes if one.place is Place.PRESENT and not one.is_path)
