@@ -182,10 +182,10 @@ async def test_a_server_is_not_promised_the_newer_backup_for_which_it_does_not_w
 async def test_no_rescue_is_promised_from_a_backup_that_the_dead_server_lacks(site, has_the_root):
     backup_server(site, SERVER)
     site.guest(139, SERVES, on="nas")
-    site.guest(101, f"{DATA},backup=0".replace("tank", "local-lvm"), on="nas")
+    site.guest(101, f"{DATA},backup=1".replace("tank", "local-lvm"), on="nas")
     if has_the_root:
+        site.configs[101] = site.configs[101].replace(",backup=1", "")
         site.back_up(101, "pbs", 5)
-    site.configs[101] = site.configs[101].replace("backup=0", "backup=1")
     for scenario in (await site.look()).scenarios:
         [guest] = (one for one in scenario.guests if one.vmid == 101)
         assert (guest.way, guest.outcome) == ("replacement", "incomplete")

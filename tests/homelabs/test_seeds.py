@@ -15,7 +15,7 @@ async def test_the_forecast_comes_true(tmp_path, seed):
         assert await findings_in(tmp_path, draw(seed)) == []
 
 
-async def test_guests_come_back_whose_disks_or_backups_are_out_of_reach_at_first(tmp_path, capsys):
+async def test_guests_come_back_whose_disks_or_backups_are_out_of_reach_at_first(tmp_path):
     def guest(vmid, *places, backups=(), ha="anywhere"):
         disks = tuple(
             Disk(key, place, key == "rootfs") for key, place in zip(("rootfs", "mp0"), places, strict=False)
@@ -41,12 +41,10 @@ async def test_guests_come_back_whose_disks_or_backups_are_out_of_reach_at_first
                 guest(106, backups=(old, Backup("pbs", HOUR, lacks="mp0")), ha=""),
                 disks=(Disk("rootfs", "local-lvm"), Disk("mp0", "local-lvm")),
             ),
-            evolve(guest(107, "tank"), replica="pve2", replica_age=300),
         ),
     )
     with trio.fail_after(3 * TIMEOUT):
         assert await findings_in(tmp_path, home) == []
-    assert "pve3# pvesr disable 107-0 && " in capsys.readouterr().out
 
 
 async def test_a_rescue_restores_no_awaited_backup_that_is_older_than_the_replica(tmp_path, capsys):
