@@ -21,9 +21,10 @@ from provd.domain.operations import UNEXPLAINED, Kind, OperationOptions, Outcome
 from provd.store import operations, steps
 from provd.store.cluster import forecasts, renewals, updates
 from provd.store.database import now
-from provd.store.machines import wipes
+from provd.store.machines import selftests, wipes
 from provd.web.app import create_app
 from provd.web.http.request_security import ROUTES, Plane
+from selftest.test_proof import TEST
 from timeouts import TIMEOUT
 from web.page_lab import sighted
 from web.stored_cluster import see
@@ -132,6 +133,8 @@ async def begin(parts, kind):
         operation = operations.open_(db, host, kind, "a test", now())
         if kind is Kind.WIPE:
             wipes.put(db, operation.id, Wipe(disks=()))
+        if kind is Kind.SELFTEST:
+            selftests.put(db, operation.id, TEST)
         steps.put(db, operation.id, rows)
         steps.start_next(db, operation.id, now())
         return operation.id
@@ -156,6 +159,7 @@ def test_pages_follow_an_operation(dashboard, tabs, kind):
     operation_id = dashboard.do(begin, kind)
     open_page(tabs["/ops/1"], f"/ops/{operation_id}")
     dashboard.do(write, partial(advance, operation_id))
+    expect(tabs["/ops/1"].locator("#steps")).to_be_attached()
     assert kind_words(kind) in compare(tabs)["/ops/1"].lower()
 
 

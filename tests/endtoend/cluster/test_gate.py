@@ -99,13 +99,18 @@ class Lab:
             state.tasks = [one for one in state.tasks if one.type != "vzdump"]
             state.tasks += [Task(node="pve3", id=name)] if name else []
 
+    async def own_lines(self, operation):
+        """The watch of the nodes adds its line on the node's health at any time."""
+        lines = await self.world.messages(operation)
+        return [one for one in lines if not one.startswith(("pve3 is being ", "pve3 enters "))]
+
     async def next_look(self, operation):
         """Why it waits, after a look that began after this call."""
         for _ in range(2):
             name = f"mark{next(self.numbers)}x"
             self.set_backup(name)
             said = await self.world.when(
-                partial(self.world.messages, operation),
+                partial(self.own_lines, operation),
                 lambda lines, name=name: name in lines[-1] or not lines[-1].startswith(("waiting", HOLDS)),
             )
             assert name in said[-1], "it has passed the gate"
