@@ -202,12 +202,12 @@ class UpdateRun:
 
     @property
     def flaw(self) -> str:
-        """Why a run that is done is no full success, like `104 files was not back at the end`."""
+        """Why a run without a failure is no full success, like `104 files was not back at the end`."""
         last = {one.operation.hostname: one.result for one in self.attempts}.values()
         off = [
             str(one) for it in last for one in it.guests or () if one.interruption is Interruption.NOT_BACK
         ]
-        return listed(off) if self.state is RunState.DONE else ""
+        return listed(off) if self.state in (RunState.DONE, RunState.UNFINISHED) else ""
 
     def _facts(self) -> Iterator[str]:
         if nodes := {one.operation.hostname for one in self.attempts}:
