@@ -212,3 +212,15 @@ async def test_an_old_replica_serves_if_the_awaited_backup_is_missing_or_older(s
     site.replicate(101, 500)
     [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
     assert (guest.way, guest.volumes[0].origin, guest.target) == ("rescue", "replica", "pve2")
+
+
+async def test_a_guest_of_ha_is_not_promised_the_backup_on_a_dead_server(site):
+    site.shrink(2, qdevice_votes=1)
+    backup_server(site, SERVER)
+    site.guest(139, SERVES, on="nas")
+    site.guest(101, "mp0: /srv/media,mp=/media", on="tank")
+    site.back_up(101, "pbs", 20)
+    site.replicate(101, 900)
+    site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:101", node="pve3", state="started"),))
+    [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
+    assert guest.volumes[0].origin == "replica"

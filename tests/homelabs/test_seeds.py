@@ -56,4 +56,4 @@ async def test_a_rescue_restores_no_awaited_backup_that_is_older_than_the_replic
     home = Homelab(nodes=nodes, storages=storages, victim="pve2", failure="machine", guests=(keeper, app))
     with trio.fail_after(3 * TIMEOUT):
         assert await findings_in(tmp_path, home) == []
-    assert "no backup that is newer than its replica" in capsys.readouterr().out
+    assert "no usable backup that is newer than its replica" in capsys.readouterr().out

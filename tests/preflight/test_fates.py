@@ -10,7 +10,7 @@ from fake_root import FakeRoot
 from preflight.test_checks import SURVEY, cluster
 from preflight.test_replacement import OLD
 from provd.domain.cluster.cluster import Guest, HaService, ReplicationJob
-from provd.domain.cluster.fates import restoration
+from provd.domain.cluster.fates import better_replica, restoration
 from provd.domain.cluster.guest_tasks import finding_of
 from provd.domain.errors import SshFailed
 from provd.preflight.replacement import witnesses
@@ -424,3 +424,11 @@ async def test_an_older_backup_is_named_also_behind_a_final_backup(lab):
     older = lab.backup(30, both + maps[0] + maps[2])
     found = await lab.fate(both)
     assert (found.backup.volume, f"{older} has scsi2" in found.message) == (final, True)
+
+
+async def test_an_older_backup_does_not_beat_the_replica_with_a_disk_that_is_dropped(lab):
+    second = "scsi1: local-lvm:vm-100-disk-1,replicate=0\n"
+    lab.backup(700, f"{SAVED}{second}#qmdump#map:scsi1:drive-scsi1:local-lvm:raw:\n")
+    lab.replicate("fast/data/vm-100-disk-0")
+    guest = (await lab.fate(VM.replace("local-lvm", "fast") + second)).guest
+    assert (better_replica(guest), better_replica(guest, ["scsi1"]).node) == (None, "pve2")

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from datetime import datetime
 from enum import StrEnum
 
-from attrs import Factory, frozen
+from attrs import Factory, evolve, frozen
 
 from provd.domain.cluster.servers import HOLD_DATA, Proof, Server
 from provd.domain.text.wording import age
@@ -324,8 +324,9 @@ def _beats_replica(guest: GuestRemains) -> bool:
     return backup.at > replica.at or not backup.holds.isdisjoint(guest.replica_lacks)
 
 
-def better_replica(guest: GuestRemains) -> Replica | None:
+def better_replica(guest: GuestRemains, without: Sequence[str] = ()) -> Replica | None:
     """For a backup that the plan of a rescue could not read: it can turn out to be missing, or older."""
+    guest = evolve(guest, volumes=[one for one in guest.volumes if one.key not in without])
     return None if guest.is_backup_chosen or (guest.backup and _beats_replica(guest)) else guest.replica
 
 

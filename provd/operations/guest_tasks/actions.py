@@ -170,10 +170,11 @@ class GuestActions:
     async def _restore_on_target(self, look: Look) -> Look:
         context, order, guest = self.context, self.order, look.found.guest
         parts = restoration(guest, elsewhere=True)
-        if (replica := better_replica(guest)) is not None:
+        if (replica := better_replica(guest, order.without)) is not None:
             raise ClusterFailed(
-                f"provd has found no backup that is newer than its replica on {replica.node}. "
-                f"The plan of `provd host rescue {context.host.hostname}` now offers that if it can start"
+                f"provd has found no usable backup that is newer than its replica on {replica.node}. "
+                f"{look.found.message} "
+                f"The plan of `provd host rescue {context.host.hostname}` now offers the best copy"
             )
         if guest.backup is None or set(parts.doubtful) - set(order.without):
             raise ClusterFailed(f"provd does not restore it. {look.found.message}")

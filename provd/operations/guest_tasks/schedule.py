@@ -165,7 +165,10 @@ class Schedule:
             if (other := self.jobs.get(vmid)) is not None and other.rank < job.rank:
                 await self._wait(job, other.tried, f"guest {vmid}")
                 if other.problem:
-                    raise ClusterFailed(f"it needs guest {vmid}, which has not come up")
+                    problem, order = f"it needs guest {vmid}, which has not come up", job.order
+                    if order.target and order.action is GuestAction.RESTORE and not order.backup:
+                        problem += f". If it has another copy, a rescue that leaves {vmid} out can use that"
+                    raise ClusterFailed(problem)
         coming = self._earlier(job, used)
         for server in coming:
             await self._wait(job, self.jobs[server.vmid].tried, str(server))

@@ -142,7 +142,7 @@ def _about_copy(facts: RescueFacts, one: Stranded, option: Option, place: Placem
         yield "provd looks for its backup when that can be read. If there is none, the guest stays."
     elif guest.unsearched:
         yield f"provd could not look for a newer copy on {listed(guest.unsearched)}."
-    if copy.backup and guest.passed_over:
+    if guest.passed_over and not copy.is_chosen_later:
         yield f"provd does not use {'; '.join(guest.passed_over)}."
     if guest.replica is not None and copy.at is not None and guest.replica.at > copy.at:
         lacks = f", which lacks {listed(guest.replica_lacks)}" if guest.replica_lacks else ""

@@ -66,7 +66,8 @@ def _is_enough(copy: Copy, one: Stranded, at: datetime) -> bool:
     guest, is_fresh = one.guest, copy.at is None or at - copy.at < FRESH
     if copy.source is Source.BACKUP and copy.at is not None:
         return bool(guest.serves) or is_fresh
-    is_as_good = is_fresh and set(copy.lacks).isdisjoint(backed_up(one.stored))
+    # HA moves a guest to its replica before the server is back.
+    is_as_good = (is_fresh or guest.is_in_hands_of_ha) and set(copy.lacks).isdisjoint(backed_up(one.stored))
     return not copy.lacks or is_as_good or (bool(guest.serves) and copy.source is Source.REPLICA)
 
 
