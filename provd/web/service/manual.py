@@ -44,7 +44,7 @@ def read(name: str, query: str) -> dict[str, object]:
         "title": "Manual" if name == START else page.title,
         "text": render(page),
         "chapters": chapters(),
-        "address_of": address_of,
+        "addresses": {one.name: address_of(one) for one in pages().values()},
         "query": query,
         "matches": search(query) if query else [],
     }
