@@ -306,6 +306,7 @@ def open_client(world: World) -> httpx.AsyncClient:
     return httpx.AsyncClient(base_url=world.lab.public_url, trust_env=False, timeout=TIMEOUT)
 
 
+FILLS_BY_ITSELF = ("activity", "node_readings", "node_history", "duties", "waiting_alarms", "sqlite_sequence")
 CHANGES_BY_ITSELF = {"tokens": "last_used_at", "sessions": "last_seen_at"}
 
 
@@ -320,8 +321,7 @@ def contents(world: World, *leave_out: str) -> dict[str, list[Json]]:
                 for row in db.execute(f"SELECT * FROM {name}")
             ]
             for name in names
-            if name
-            not in ("activity", "node_readings", "duties", "waiting_alarms", "sqlite_sequence", *leave_out)
+            if name not in (*FILLS_BY_ITSELF, *leave_out)
         }
 
 
