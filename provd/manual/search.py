@@ -18,6 +18,23 @@ ABOUT_THE_PROJECT = (START, "benchmarks", "changelog", "development", "tested")
 """These pages mention every subject, so they rank below those that explain one."""
 QUESTION_WORDS = "am can did do does how I me my should what when where which why"
 """They are rare in a manual, but say nothing about the subject."""
+SYNONYMS = (
+    "guest vm vms container lxc ct cts",
+    "restart reboot",
+    "erase wipe",
+    "disk ssd hdd nvme",
+    "dead died dies",
+    "notification notify alert alarm",
+    "address ip",
+    "repository repo",
+    "configuration config",
+    "remove delete",
+    "undo rollback revert",
+    "stuck hang frozen",
+    "router gateway opnsense pfsense openwrt",
+    "login sign",
+)
+"""Each also finds the others of its line, which count half."""
 
 
 @frozen
@@ -42,17 +59,24 @@ def search(query: str) -> list[Match]:
     """The best come first. Rare words count most, so that a whole question works too."""
     sections = _sections()
     stems = [one for one in _stems(query) if one not in _stems(QUESTION_WORDS)] or _stems(query)
-    counts = {stem: sum(stem in one.weights for one in sections) for stem in stems}
+    alike = {stem: _alike(stem) for stem in stems}
+    counts = {stem: sum(not alike[stem].isdisjoint(one.weights) for one in sections) for stem in stems}
     rarity = {stem: math.log(1 + len(sections) / count) for stem, count in counts.items() if count}
 
     def score(section: Section) -> float:
         # This is BM25: repetitions count less and less, and a long section needs more of them.
-        needed = 0.6 + section.weights.total() / 300
-        found = sum(rarity[it] * section.weights[it] / (section.weights[it] + needed) for it in rarity)
+        weights, needed = section.weights, 0.6 + section.weights.total() / 300
+        hits = {stem: (weights[stem] + sum(weights[it] for it in alike[stem])) / 2 for stem in rarity}
+        found = sum(rarity[it] * hits[it] / (hits[it] + needed) for it in rarity)
         return found / 2 if section.page.name in ABOUT_THE_PROJECT else found
 
     best = sorted(filter(score, sections), key=score, reverse=True)[:MOST_MATCHES]
-    return [Match(one, _excerpt(one, rarity)) for one in best]
+    marked = {it: rarity[stem] for stem in rarity for it in alike[stem]}
+    return [Match(one, _excerpt(one, marked)) for one in best]
+
+
+def _alike(stem: str) -> set[str]:
+    return next((set(stems) for stems in map(_stems, SYNONYMS) if stem in stems), {stem})
 
 
 def _excerpt(section: Section, rarity: Mapping[str, float]) -> list[tuple[str, bool]]:
@@ -69,7 +93,7 @@ def _excerpt(section: Section, rarity: Mapping[str, float]) -> list[tuple[str, b
 
 def _stems(text: str) -> list[str]:
     """`update`, `updates`, `updated` and `updating` have the same stem."""
-    words = re.findall(r"[^\W_]+", text.lower())
+    words = re.findall(r"[^\W_]+", re.sub(r"\blog(?:s|ged|ging)? in\b", "login", text.lower()))
     return [re.sub(r"(?<=...)(?:ings?|ies|ied|ed|es|e|y|(?<!s)s)$", "", word) for word in words]
 
 

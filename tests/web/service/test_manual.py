@@ -92,6 +92,11 @@ async def test_the_search_leads_to_the_page_that_explains_it(parts, query, expec
     assert printed.partition("\n")[0].endswith(f"(provd manual {expected})")
 
 
+@pytest.mark.parametrize(("asked", "written"), [("wipe ssd", "Erase disks"), ("cannot sign in", "log in")])
+def test_the_search_knows_other_words_for_the_same_thing(asked, written):
+    assert written in search(asked)[0].section.title
+
+
 def test_the_search_finds_each_page_by_its_title():
     titles = {one.title: one for one in manual.pages().values() if one.name not in ABOUT_THE_PROJECT}
     assert [it for it, page in titles.items() if page not in [one.section.page for one in search(it)]] == []
