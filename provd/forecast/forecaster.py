@@ -14,7 +14,7 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import ClusterFailed, NotFound, ProfileFailed, SshFailed
 from provd.domain.forecast.result import Failure, NodeForecast, Scenario, Way
 from provd.domain.hosts import Host
-from provd.domain.rescue.plan import RescuePlan, RescueRequest
+from provd.domain.rescue.plan import GuestChoice, RescuePlan, RescueRequest
 from provd.forecast import obstacles
 from provd.forecast.assumption import Death
 from provd.forecast.causes import Causes
@@ -155,10 +155,13 @@ class Forecaster:
         if not death.survivors:
             await ways.follow_replacement()
             return ways, Scenario(failure=failure)
-        moment = ways.moment(Way.RESCUE)
-        facts = await self.rescues.facts(host, _CONFIRMED, death.own, moment, death.stopped, death.guests)
+        read = partial(self.rescues.facts, host, _CONFIRMED, stopped=death.stopped, among=death.guests)
+        facts = await read(death.own, ways.moment(Way.RESCUE))
         plan = plans.of(facts)
-        await ways.follow_rescue(plan.guests, {one.vmid: one for one in facts.guests})
+        if refused := await ways.follow_rescue(plan.guests, facts):
+            facts, plan = _second_start(facts, plan, await read(refused, ways.moment(Way.RESCUE)))
+            vmids = {one.vmid for one in refused}
+            await ways.follow_rescue([one for one in plan.guests if one.vmid in vmids], facts)
         await ways.follow_replacement()
         return ways, Scenario(
             failure=failure,
@@ -166,6 +169,20 @@ class Forecaster:
             obstacles=tuple(obstacles.of_rescue(facts, plan, ways.known)),
             fits=not obstacles.homeless(facts, plan),
         )
+
+
+def _second_start(facts: RescueFacts, plan: RescuePlan, later: RescueFacts) -> tuple[RescueFacts, RescuePlan]:
+    """Plans the guests of `later` again, in the room that the other guests of `plan` leave."""
+    again = {one.vmid: one for one in later.guests}
+    came = {
+        one.vmid: GuestChoice(vmid=one.vmid, target=one.target, storages=one.storages)
+        for one in plan.guests
+        if one.target and one.vmid not in again
+    }
+    guests = [again.get(one.vmid) or evolve(one, has_its_room=one.vmid in came) for one in facts.guests]
+    facts = evolve(facts, guests=guests, offers=later.offers)
+    rows = {one.vmid: one for one in decide(facts, evolve(_CONFIRMED, guests=tuple(came.values()))).guests}
+    return facts, evolve(plan, guests=tuple(rows[it.vmid] if it.vmid in again else it for it in plan.guests))
 
 
 def _access(storage: StorageDefinition | None) -> StorageDefinition | None:

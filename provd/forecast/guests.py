@@ -3,7 +3,7 @@
 A real plan leaves open what it can only read when a server or the node is back. Today all of that answers.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from functools import partial
 
 from attrs import Factory, evolve, frozen
@@ -19,7 +19,7 @@ from provd.forecast.assumption import Death
 from provd.forecast.unsaved import has_no_data, left_out, unsaved, unused
 from provd.preflight.replacement.backup_search import list_backups, read_ahead
 from provd.preflight.replacement.witnesses import NoAnswer, each
-from provd.preflight.rescue.facts import Stranded
+from provd.preflight.rescue.facts import RescueFacts
 from provd.preflight.rescue.sources import backed_up, boot_disk
 
 Copy = Backup | Replica | None
@@ -34,8 +34,9 @@ class Ways:
     def moment(self, way: Way) -> Aftermath:
         return Aftermath.at(self.death, self.failure, way, dict(self.known))
 
-    async def follow_rescue(self, rows: Sequence[PlannedGuest], stranded: Mapping[int, Stranded]) -> None:
-        """`rows` have servers before their clients."""
+    async def follow_rescue(self, rows: Sequence[PlannedGuest], facts: RescueFacts) -> list[StoredGuest]:
+        """`rows` have servers before their clients. Returns the guests that need a second start."""
+        stranded, refused = {one.vmid: one for one in facts.guests}, []
         for row in rows:
             moment = self.moment(Way.RESCUE)
             stored, guest = stranded[row.vmid].stored, stranded[row.vmid].guest
@@ -44,14 +45,16 @@ class Ways:
                 row = evolve(row, source=Source.REPLICA, target=guest.replica.node)
             if row.target and row.after:
                 guest = (await moment.fate(stored, row.backup)).guest
-                if row.source is Source.BACKUP and (replica := better_replica(guest)) is not None:
-                    row = evolve(row, source=Source.REPLICA, target=replica.node)
+                if row.source is Source.BACKUP and better_replica(guest, [it.key for it in row.losses]):
+                    refused.append(stored)
+                    continue
             if not row.target or _waits_in_vain(row, guest):
                 for copy in (one for one in (guest.replica, guest.backup) if one is not None):
                     self._keep(await _judge(moment, stored, guest, copy, Way.BY_HAND))
                 continue
             found = await _judge(moment, stored, guest, _copy_of(row, guest), Way.RESCUE)
             self._keep(_as_planned(found, row, guest) if found.way is Way.RESCUE else found)
+        return refused
 
     async def follow_replacement(self) -> None:
         """Each server that comes back can bring more copies within reach."""

@@ -224,3 +224,22 @@ async def test_a_guest_of_ha_is_not_promised_the_backup_on_a_dead_server(site):
     site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:101", node="pve3", state="started"),))
     [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
     assert guest.volumes[0].origin == "replica"
+
+
+@pytest.mark.parametrize("hours", [0, 900])
+async def test_no_replica_is_promised_on_a_node_that_the_first_start_has_filled(site, hours):
+    backup_server(site, SERVER)
+    site.guest(139, SERVES, on="nas")
+    site.guest(101, "mp0: /srv/media,mp=/media", "memory: 5000", on="tank")
+    site.guest(102, "memory: 4000", on="tank")
+    site.replicate(101, 500)
+    site.back_up(102, "local", 1, node="pve2")
+    if hours:
+        site.back_up(101, "pbs", hours)
+    scenario = (await site.look()).scenarios[1]
+    found = {one.vmid: (one.way, one.volumes[0].origin, one.target) for one in scenario.guests}
+    assert found[102] == ("rescue", "backup", "pve2")
+    assert (found[101], scenario.fits) == (
+        ("rescue", "backup", "pve1") if hours else ("by_hand", "replica", ""),
+        bool(hours),
+    )

@@ -4,7 +4,11 @@ import pytest
 import trio
 from attrs import evolve
 
+from endtoend.recovery.faulty_programs import faulty
+from homelabs.builder import build
 from homelabs.generator import DAY, HOUR, Backup, Disk, Guest, Homelab, draw
+from homelabs.judge import Judge, doubles
+from homelabs.owner import Owner
 from homelabs.trial import findings_in
 from timeouts import TIMEOUT
 
@@ -47,13 +51,34 @@ async def test_guests_come_back_whose_disks_or_backups_are_out_of_reach_at_first
         assert await findings_in(tmp_path, home) == []
 
 
-async def test_a_rescue_restores_no_awaited_backup_that_is_older_than_the_replica(tmp_path, capsys):
+def with_old_replica_and_older_backup():
     nodes = ("pve1", "pve2")
     keeper = Guest(vmid=100, name="keeper", node="pve2", kind="lxc", disks=(Disk("rootfs", "nas"),))
     app = evolve(keeper, vmid=101, name="app", disks=(Disk("rootfs", "tank"), Disk("mp0", "/tank", False)))
     app = evolve(app, backups=(Backup("pbs", 30 * DAY),), replica="pve1", replica_age=3 * DAY)
     storages = dict.fromkeys(("local", "local-lvm", "tank", "nas", "pbs"), nodes)
-    home = Homelab(nodes=nodes, storages=storages, victim="pve2", failure="machine", guests=(keeper, app))
+    return Homelab(nodes=nodes, storages=storages, victim="pve2", failure="machine", guests=(keeper, app))
+
+
+async def test_a_rescue_restores_no_awaited_backup_that_is_older_than_the_replica(tmp_path, capsys):
     with trio.fail_after(3 * TIMEOUT):
-        assert await findings_in(tmp_path, home) == []
+        assert await findings_in(tmp_path, with_old_replica_and_older_backup()) == []
     assert "no usable backup that is newer than its replica" in capsys.readouterr().out
+
+
+async def test_a_rescue_that_leaves_out_a_failing_backup_server_uses_the_other_copy(tmp_path):
+    async with build(tmp_path, with_old_replica_and_older_backup()) as site:
+        owner, cluster = Owner(site), site.world.cluster
+        await owner.connect()
+        [node] = (await owner.forecast())["nodes"]
+        site.work()
+        before = cluster.read()
+        await site.kill()
+        judge = Judge.at_death(before, cluster.read(), site.writes, node["scenarios"][1]["guests"])
+        with faulty(site.machines["pve1"].root, "pct", "start?100*", "echo broken >&2; exit 1"):
+            await owner.rescue({100, 101})
+            assert "a rescue that leaves 100 out" in owner.failures.pop()
+            await owner.rescue({101})
+        state = cluster.read()
+        assert [(one.vmid, one.node) for one in state.guests if one.status == "running"] == [(101, "pve1")]
+        assert [*owner.failures, *doubles(state, cluster.pve), *judge.harm(state)] == []

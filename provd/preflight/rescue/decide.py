@@ -233,6 +233,7 @@ def _migration(one: _Candidate) -> Migration:
         obstacle=obstacle,
         overcommits=one.overcommits,
         turn=(
+            not one.stranded.has_its_room,
             not one.starts,
             not (guest.is_whole and guest.is_in_hands_of_ha),  # HA takes its room without asking.
             not roles,

@@ -24,6 +24,8 @@ class Stranded:
     backups: Sequence[ListedBackup] = ()
     task: GuestTask | None = None
     was_off: bool = False
+    has_its_room: bool = False
+    """The forecast assumes that an earlier rescue has placed it."""
 
     @property
     def vmid(self) -> int:

@@ -226,6 +226,11 @@ def test_clients_come_after_their_servers_or_from_what_is_at_hand():
     assert "guest 200" in alone[100].advice
 
 
+def test_a_row_names_the_newer_backup_that_is_not_used():
+    why = "nas:new, because it is damaged"
+    assert why in rows(facts(guest(100, LOCAL, backup=30, passed_over=[why])))[100].message
+
+
 def test_servers_that_need_each_other_stay():
     found = rows(facts(guest(200, ON_FILES), guest(201, LOCAL, unsearched=["pbs"])))
     assert {one.verdict for one in found.values()} == {"cannot_come"}
