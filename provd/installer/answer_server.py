@@ -12,7 +12,7 @@ from provd.system.own_machine import is_own_url
 class AnswerServer:
     url: str
     fingerprint: str = ""
-    """SHA-256 of the only certificate that the installer accepts. Empty: it uses HTTP."""
+    """SHA-256 of the only certificate that the installer accepts. Empty: provd names none."""
 
 
 def answer_server(config: Config) -> AnswerServer:

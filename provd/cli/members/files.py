@@ -163,7 +163,7 @@ def _print_matches(client: Client, api: str, host: str, name: str, source: str |
     ]
     if not rows:
         return False
-    print_table(("path", "last seen", "source"), rows, none="")
+    print_table(("path", "saved", "source"), rows, none="")
     for why in found["unread"]:
         click.echo(f"Warning: {why}", err=True)
     if found["has_more"]:

@@ -116,10 +116,19 @@ def dashboard(config: Config) -> Check:
 
 
 def answer_files(config: Config) -> Check:
-    if answer_server(config).fingerprint:
+    server = answer_server(config)
+    if server.fingerprint:
         return ok(
             "Answer files",
             "The installer gets its answer file over HTTPS, and accepts only provd's certificate.",
+        )
+    if urlsplit(server.url).scheme == "https":
+        return warning(
+            "Answer files",
+            "The installer gets its answer file over HTTPS, but is not bound to provd's certificate. "
+            "A reverse proxy can read the hash of the new root password, and may fetch it unencrypted.",
+            advice="Leave provd's own HTTPS on, and set server.public_url to "
+            f"http://ADDRESS:{config.server.listen_port}, with the IPv4 address of provd's machine.",
         )
     return warning(
         "Answer files",

@@ -270,6 +270,8 @@ async def test_a_deleted_file_is_found_in_the_last_version_that_has_it(parts, ho
 
     ended = await command("fan.sh")
     assert (ended.exit_code, "Error" in ended.output) == (1, False)
+    # The date is that of the version. provd may have seen the file unchanged for months after it.
+    assert all("path saved" in " ".join(text.lower().split()) for text in (page.text, ended.output))
     await command(*shlex.split(ended.output.partition("provd host files pve1")[2]))
     assert (tmp_path / "here/fan.sh").read_text() == "last"
     assert (await command("fan.sh", "-o", "json")).exit_code == 1

@@ -6,7 +6,7 @@ from attrs import evolve
 
 from example_config import example_config
 from provd.config.provisioning import Config, HttpsSection, NewMachines
-from provd.web.service.security import closing_steps, split
+from provd.web.service.security import answer_files, closing_steps, split
 
 DOCUMENT = Path(__file__).parents[3] / "deploy" / "docs" / "security.md"
 
@@ -54,3 +54,10 @@ def test_the_list_follows_the_configuration(tmp_path: Path) -> None:
         identity=NewMachines.TRUST,
     )
     assert names(weak) == always | {"Sign-in", "Dashboard and API", "Answer files", "New machines"}
+
+
+def test_an_https_url_is_not_called_http(tmp_path: Path) -> None:
+    config = secure(tmp_path)
+    check = answer_files(evolve(config, server=evolve(config.server, public_url="https://provd.example")))
+    assert (check.result, "over HTTPS, but" in check.message) == ("warning", True)
+    assert config.server.public_url in check.advice.replace("ADDRESS", "127.0.0.1")
