@@ -26,6 +26,8 @@ export function wireOutage(id) {
       show("<div></div>", `provd could not look for the newest copies. ${problem.status ? problem.message : ""}`);
     } finally {
       mine.isRunning = false;
+      // A page that does not change is not refreshed, so nothing else would end a failure or an obstacle.
+      if (mine === last) byId("outage-retry").hidden = mine.at > 0 && !place.querySelector(".checks");
     }
 
     function show(html, words) {
@@ -36,5 +38,10 @@ export function wireOutage(id) {
   }
 
   byId("main").addEventListener("refreshed", plan);
+  byId("main").addEventListener("click", ({ target }) => {
+    if (!target.closest("#outage-retry button") || last.isRunning) return;
+    last = {};
+    plan();
+  });
   plan();
 }
