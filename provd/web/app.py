@@ -121,7 +121,12 @@ def create_app(parts: Parts) -> QuartTrio:
     app.register_blueprint(boot_trail.blueprint(parts.fleet, parts.trail, parts.boot.recorder))
     app.register_blueprint(power.blueprint(parts.power))
     app.register_blueprint(boot_once.blueprint(parts.tool_starter))
-    pages = Pages(parts.server_types, parts.store, lambda: navigation.counts(parts), parts.fleet.page_signal)
+    pages = Pages(
+        parts.server_types,
+        parts.store,
+        lambda known: navigation.counts(parts, known),
+        parts.fleet.page_signal,
+    )
     app.register_blueprint(images.blueprint(parts.image_jobs, pages))
     app.register_blueprint(
         image_downloads.blueprint(parts.config, parts.image_jobs, parts.cluster_connection.survey)

@@ -12,19 +12,21 @@ from provd.web.updates.pending import pending_of
 log = logging.getLogger(__name__)
 
 
-def counts(parts: Parts) -> Mapping[str, int]:
+def counts(parts: Parts, known: Mapping[str, int] | None = None) -> Mapping[str, int]:
     """By the path of the page. They count findings: what provd has not checked yet is not among them."""
     try:
-        return _counts(parts)
+        return _counts(parts, known or {})
     except Exception:
         # The manual and the doctor must open when something else is broken.
         log.exception("the numbers of the navigation are unavailable")
         return {}
 
 
-def _counts(parts: Parts) -> Mapping[str, int]:
+def _counts(parts: Parts, known: Mapping[str, int]) -> Mapping[str, int]:
+    if (updatable := known.get("/updates")) is None:
+        updatable = pending_of(list(parts.node_watch.reports().values()), {}, now()).updatable
     return {
         "/add": sum(not one.ignored for one in parts.store.read_cached(hosts.sightings)),
-        "/updates": pending_of(list(parts.node_watch.reports().values()), {}, now()).updatable,
+        "/updates": updatable,
         "/recovery": len(at_risk(parts.forecasts.current())),
     }

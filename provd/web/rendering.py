@@ -12,7 +12,7 @@ from hashlib import blake2b
 from typing import cast
 from urllib.parse import urlsplit
 
-from attrs import field, frozen
+from attrs import evolve, field, frozen
 from jinja2 import Environment, PackageLoader, StrictUndefined
 from quart import Response, g, request
 
@@ -75,8 +75,8 @@ class Pages:
 
     server_types: ServerTypes
     store: Store
-    counts: Callable[[], Mapping[str, int]] = dict
-    """The numbers in the navigation."""
+    counts: Callable[[Mapping[str, int]], Mapping[str, int]] = dict
+    """The numbers in the navigation, given those that are known already."""
     changes: ChangeSignal = field(factory=ChangeSignal)
 
     def open(self, template: str) -> "Page":
@@ -99,6 +99,11 @@ class Page:
     """The newest activity row on the page, after which its event stream starts."""
     revision: int
     """If the event stream reports another one, the page refreshes."""
+    counts: Mapping[str, int] = field(factory=dict)
+
+    def knowing(self, counts: Mapping[str, int]) -> "Page":
+        """With numbers of the navigation that its view has worked out anyway."""
+        return evolve(self, counts=counts)
 
     def draw(self, **context: object) -> Response:
         return respond(self.render(**context))
@@ -125,7 +130,7 @@ class Page:
                 assets=assets.version(),
                 theme=chosen_theme(),
                 navigation=NAVIGATION,
-                page_counts=self.pages.counts(),
+                page_counts=self.pages.counts(self.counts),
                 settings_menu=menu_for(g.visitor.role),
                 here=request.path,
                 section=section_of(request.path),

@@ -57,7 +57,7 @@ class NodeTile:
 
     guests: NodeGuests
     is_brief: bool
-    shows_updates: bool
+    updates: str
     step: CurrentStep | None
     """Of an operation that the state of the host does not show, like an update."""
 
@@ -162,13 +162,13 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             host.id: NodeTile(
                 guests=guests,
                 is_brief=choice.view == "tiles",
-                shows_updates=host.hostname in overview.vouched_for,
+                updates=overview.update_words[host.hostname],
                 step=at_step.get(host.id) if host.state in SETTLED else None,
             )
             for host in everyone.values()
             if (guests := overview.guests.get(host.hostname)) is not None
         }
-        return page.render(
+        return page.knowing({"/updates": overview.updatable}).render(
             tiles=tiles(parts, [everyone[cast("HostId", host["id"])] for host in shown], nodes, queued),
             overview=overview,
             renewal=renewal,

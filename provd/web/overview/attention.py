@@ -76,7 +76,7 @@ def _is_about_contact(concern: Concern) -> bool:
 
 def own_faults(parts: Parts) -> Iterator[Row]:
     """Those of provd that are no concerns. What was never set up is left to the page Add a machine."""
-    for look in (
+    looks = (
         readiness.notifications,
         readiness.background_tasks,
         readiness.inventory,
@@ -86,9 +86,11 @@ def own_faults(parts: Parts) -> Iterator[Row]:
         readiness.loaders,
         readiness.image,
         readiness.example_values,
-    ):
-        check = look(parts)
-        if check is not None and check.result is not Result.OK and check.name not in guided_checks(parts):
+    )
+    faults = [(look, it) for look in looks if (it := look(parts)) is not None and it.result is not Result.OK]
+    guided = guided_checks(parts) if faults else ()
+    for look, check in faults:
+        if check.name not in guided:
             yield Row(
                 name=look.__name__,
                 message=check.message,

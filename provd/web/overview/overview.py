@@ -1,12 +1,13 @@
 """Gathers the parts of the Overview."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 
 from attrs import frozen
 
 from provd.domain.forecast.gaps import gaps_of
 from provd.domain.forecast.result import Outcome, Severity
 from provd.domain.forecast.words import worst_outcomes
+from provd.domain.text.wording import capitalized, counted
 from provd.health.concerns import Concern
 from provd.health.nodes import NodeReport
 from provd.store.cluster import known_guests
@@ -34,8 +35,9 @@ class Overview:
     """provd has no current look at the nodes, so their tiles are old."""
     attention: Sequence[Row]
     updates: Answer
-    vouched_for: Collection[str]
-    """The nodes whose number of updates is current and hides nothing."""
+    update_words: Mapping[str, str]
+    """For the tile of each node."""
+    updatable: int
     recovery: Answer
     guests: Mapping[str, NodeGuests]
     timeline: Timeline
@@ -74,6 +76,7 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequenc
             is_unfinished=any(it.name in _UNFINISHED for it in concerns),
         )
     pending = pending_of(list(nodes.values()), {}, at)
+    vouched = {it.host.hostname for it in pending.rows if it.found.packages or not it.found.held_back}
     named = created or (survey.cluster if survey is not None else None)
     return Overview(
         name=named.name if named is not None else "",
@@ -82,8 +85,23 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequenc
         is_checking=is_checking,
         attention=rows,
         updates=answers.of_updates(nodes.values(), pending, schedule_status(parts)),
-        vouched_for={it.host.hostname for it in pending.rows if it.found.packages or not it.found.held_back},
+        update_words={name: _update_words(one, is_vouched=name in vouched) for name, one in nodes.items()},
+        updatable=pending.updatable,
         recovery=answers.of_recovery(forecasts, guests.values()),
         guests=guests,
         timeline=timeline_of(parts, list(nodes.values()), at),
     )
+
+
+def _update_words(node: NodeReport, *, is_vouched: bool) -> str:
+    """A due restart and a pin are also said where provd cannot vouch for the number."""
+    if node.updates is None or isinstance(found := node.updates.updates, str):
+        return ""
+    said = [counted(found.count, "update") if found.count else "No updates"] if is_vouched else []
+    if is_vouched and found.count and found.restart_expected:
+        said.append("with a restart")
+    elif found.restart_due:
+        said.append("restart due")
+    if found.pin:
+        said.append("kernel pinned")
+    return capitalized(", ".join(said))

@@ -36,7 +36,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         is_busy = rolls or any(host.id in steps for host in hosts)
         wanted = [] if is_busy else [host.id for host in pending.restarting]
         plans = parts.restart_previews.want(wanted, _situation(nodes))
-        return page.draw(
+        return page.knowing({"/updates": pending.updatable}).draw(
             configured=parts.cluster_access.exists,
             has_access=has_access,
             hosts=hosts,

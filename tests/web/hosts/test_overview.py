@@ -1,6 +1,7 @@
 """The Overview says whether everything runs, and never says more than provd has seen."""
 
 from datetime import timedelta
+from unittest.mock import Mock
 
 import pytest
 from attrs import evolve
@@ -18,8 +19,10 @@ from provd.store.cluster import forecasts, node_readings, updates
 from provd.store.database import now
 from provd.web.hosts.health import concerns_of
 from provd.web.navigation import counts
+from provd.web.overview import attention
 from provd.web.overview.answers import Answer, Tone
 from provd.web.overview.overview import overview_of
+from provd.web.updates import pending
 from provd.wiring import open_parts
 from web.page_lab import EVIL, Page, get, html, register
 from web.recovery import made_up
@@ -223,3 +226,36 @@ async def test_after_the_rescue_of_one_guest_the_button_does_not_skip_the_others
     nodes = {name: evolve(one, was_rescued=True) for name, one in parts.node_watch.reports().items()}
     [row] = overview_of(parts, nodes, list(of_nodes(nodes.values()))).attention
     assert (row.label, row.href) == ("See what is left", "/hosts/3")
+
+
+@pytest.mark.parametrize(
+    ("report", "dead", "words"),
+    [
+        (PENDING, [], "4 updates, with a restart"),
+        (PENDING, ["pve1"], ""),
+        (Updates(restart_requested=True), [], "No updates, restart due"),
+        (Updates(restart_requested=True, held_back=1), [], "Restart due"),
+        (evolve(PENDING, kernel_pinned=True), ["pve1"], "Kernel pinned"),
+    ],
+)
+async def test_a_tile_without_its_number_of_updates_says_the_rest(parts, report, dead, words):
+    last = UpdateReport(at=now(), updates=report)
+    await parts.store.write(lambda db: updates.put_report(db, 1, last))
+    await see(parts, dead=dead)
+    assert overview(parts).update_words["pve1"] == words
+    assert words in await html(parts, "/")
+
+
+async def test_the_tile_of_an_uninstalled_host_does_not_tick(parts):
+    await register(parts, "a-new-one", 9)
+    assert not Page(await html(parts, "/")).all("data-since")
+
+
+@pytest.mark.parametrize("path", ["/", "/updates", "/recovery"])
+async def test_a_page_works_out_each_answer_once(parts, monkeypatch, path):
+    parts.fleet.failed_tasks["the watch"] = now(), "no luck"
+    parts.background_checks.public_url = blocked("url", "Another machine answers.", advice="Correct it.")
+    monkeypatch.setattr(pending, "Pending", made := Mock(wraps=pending.Pending))
+    monkeypatch.setattr(attention, "guided_checks", guided := Mock(wraps=attention.guided_checks))
+    assert "3 with updates" in Page(await html(parts, path)).text
+    assert (made.call_count, guided.call_count) == (1, path == "/")
