@@ -103,6 +103,8 @@ class PlannedGuest:
     after: tuple[int, ...] = ()
     """The guests that serve its disks or its backup."""
     starts: bool = False
+    starts_for: tuple[int, ...] = ()
+    """It was off, and only starts because these guests wait for it."""
     needs_overcommit: bool = False
     """It only fits with `overcommit`."""
     targets: tuple[str, ...] = ()

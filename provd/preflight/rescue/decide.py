@@ -119,6 +119,7 @@ class _Candidate:
     refused: Mapping[str, str]
     """Also has the nodes of `options` that the owner has not chosen."""
     starts: bool
+    starts_for: tuple[int, ...]
     overcommits: bool
     depth: int
     """It is higher than that of each server for which it waits."""
@@ -161,14 +162,12 @@ def _candidates(
     """Those with a source. A guest only counts on servers from an earlier round, so there is no cycle."""
     found: dict[int, _Candidate] = {}
     wanted = [one for one in facts.guests if one.vmid not in request.leave_out]
-    awaited = {
-        vmid for one in wanted if not one.was_off or not one.guest.backup for vmid in one.guest.waits_for
-    }
+    waiting = {one.vmid: one.guest.waits_for for one in wanted if not one.was_off or not one.guest.backup}
 
     def add(group: Sequence[Stranded]) -> bool:
         earlier = dict(found)
         for one in group:
-            if one.vmid not in found and (new := _candidate(facts, request, one, earlier, awaited)):
+            if one.vmid not in found and (new := _candidate(facts, request, one, earlier, waiting)):
                 found[one.vmid] = new
         return len(found) > len(earlier)
 
@@ -183,7 +182,7 @@ def _candidate(
     request: RescueRequest,
     one: Stranded,
     earlier: Mapping[int, _Candidate],
-    awaited: Collection[int],
+    waiting: Mapping[int, Collection[int]],
 ) -> _Candidate | None:
     choice = request.choice(one.vmid)
     coming = [vmid for vmid, it in earlier.items() if it.starts]
@@ -198,7 +197,8 @@ def _candidate(
             sources = [it for it in copies(facts, one, coming, coming) if not it.backup]
     if not sources:
         return None
-    starts = not one.guest.is_template and (not one.was_off or one.vmid in awaited)
+    starts_for = tuple(vmid for vmid, servers in waiting.items() if one.was_off and one.vmid in servers)
+    starts = not one.guest.is_template and (not one.was_off or bool(starts_for))
     each = {node: best_option(facts, one, sources, choice, node, starts=starts) for node in facts.survivors}
     refused = {node: it for node, it in each.items() if isinstance(it, str)}
     others = [node for node in each if choice.target.lower() not in ("", node.lower())]
@@ -207,6 +207,7 @@ def _candidate(
         options={node: it for node, it in each.items() if isinstance(it, Option)},
         refused=refused | dict.fromkeys(others, f"{choice.target} was chosen"),
         starts=starts,
+        starts_for=starts_for,
         overcommits=choice.overcommit,
         depth=len(earlier),
     )
@@ -256,4 +257,5 @@ def _row(
         option = one.options[place.target]
         row = rows.placed(facts, one.stranded, option, place, [before[vmid] for vmid in option.copy.after])
     row = evolve(row, needs_overcommit=place.needs_overcommit or bool(place.shortages))
-    return evolve(row, targets=tuple(one.options), starts=one.starts and bool(row.target))
+    starts = one.starts and bool(row.target)
+    return evolve(row, targets=tuple(one.options), starts=starts, starts_for=one.starts_for if starts else ())

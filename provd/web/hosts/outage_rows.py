@@ -97,7 +97,10 @@ def _from_plan(
         return evolve(row, warning=f"Cannot be rescued. {_KEEP}", why=f"{guest.message} {guest.advice}")
     if guest.source is None:
         return evolve(row, source=guest.message)
-    source, verb, notes = "Replica", "Start on" if guest.starts else "Move to", []
+    targets = _with_servers(guest, guests)
+    # The row's action leaves out all other guests, so also those for which a stopped server would start.
+    starts = any(vmid in targets for vmid in guest.starts_for) if guest.starts_for else guest.starts
+    source, verb, notes = "Replica", "Start on" if starts else "Move to", []
     if guest.source is Source.BACKUP:
         source, verb = (
             f"Backup on {guest.backup.partition(':')[0]}" if guest.backup else "Backup",
@@ -112,6 +115,8 @@ def _from_plan(
         notes.append("HA is about to recover it.")
     elif guest.source is Source.SHARED and not guest.losses:
         notes.append("Keeps its data.")
+    if not starts and guest.verdict is not Verdict.BY_HA:
+        notes.append("Stays off unless rescued with a guest that needs it." if guest.starts else "Stays off.")
     return evolve(
         row,
         source=_with_age(source, guest.data_at, at),
@@ -119,7 +124,7 @@ def _from_plan(
         warning=_without([one.key for one in guest.losses]),
         note=" ".join(notes),
         action="" if guest.verdict is Verdict.BY_HA else f"{verb} {guest.target}…",
-        targets=_with_servers(guest, guests),
+        targets=targets,
     )
 
 

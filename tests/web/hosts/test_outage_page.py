@@ -5,12 +5,14 @@ from datetime import timedelta
 import pytest
 from attrs import evolve
 
+from preflight.rescue.test_rescue_plan import ON_FILES, ON_NAS, facts, guest
 from provd.domain.checks import impossible
 from provd.domain.cluster.residents import Resident
 from provd.domain.health import Contact, Reading
 from provd.domain.lifecycle import State
 from provd.domain.rescue.plan import Loss, PlannedGuest, RescuePlan, RescueRequest, Source, Verdict
 from provd.domain.roles import Role
+from provd.preflight.rescue.decide import decide
 from provd.store.cluster import forecasts, node_readings
 from provd.web.hosts.outage_rows import planned_rows
 from provd.web.http import auth
@@ -118,3 +120,14 @@ def test_the_action_of_a_row_brings_its_servers_along():
 
 def test_no_row_has_an_action_if_no_consent_would_help():
     assert {one.action for one in planned_rows(evolve(PLAN, needs_word=False), ())} == {""}
+
+
+@pytest.mark.parametrize("was_off", [False, True])
+def test_a_row_says_start_only_if_its_own_action_starts_the_guest(was_off):
+    found = facts(guest(100, ON_FILES), guest(201, ON_NAS, was_off=was_off))
+    server, client = planned_rows(decide(found, RescueRequest()), ())
+    for row in (server, client):
+        alone = decide(found, RescueRequest(leave_out=tuple({100, 201} - row.targets.keys())))
+        [order] = [one for one in alone.orders().guests if one.vmid == row.vmid]
+        assert row.action.startswith("Start on") == order.start
+    assert ("Stays off" in server.note, "Stays off" in client.note) == (was_off, False)
