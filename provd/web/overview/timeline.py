@@ -1,4 +1,4 @@
-"""The last 30 days of each node. Positions are percentages of a lane."""
+"""The past of each node, up to 30 days. Positions are percentages of a lane."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -13,13 +13,32 @@ from provd.store import operations
 from provd.store.cluster.node_history import Presence, Span
 from provd.web.daemon_parts import Parts
 
-PERIOD = timedelta(days=30)
 MOST_OPERATIONS = 40
 """Of each node."""
 MOST_LISTED = 20
 _NARROWEST = 0.6
 """A short outage stays visible."""
 _SHAPES = {**dict.fromkeys(BUILDS, "rebuild"), Kind.UPDATE: "update", Kind.RESTART: "update"}
+
+
+@frozen
+class Scale:
+    unit: str
+    period: timedelta
+    step: timedelta
+    """The picture moves in such steps, so that an open page is rarely sent again."""
+
+    def start(self, at: datetime) -> datetime:
+        into_step = (at - at.replace(minute=0, second=0, microsecond=0)) % self.step
+        return at - into_step + self.step - self.period
+
+
+_DAYS = Scale("days", timedelta(days=30), timedelta(hours=1))
+_SCALES = (
+    Scale("minutes", timedelta(minutes=30), timedelta(minutes=1)),
+    Scale("hours", timedelta(hours=30), timedelta(minutes=15)),
+    _DAYS,
+)
 
 
 @frozen
@@ -52,6 +71,8 @@ class Lane:
 @frozen
 class Timeline:
     lanes: Sequence[Lane]
+    unit: str
+    """A lane is 30 of these long."""
 
     @property
     def latest(self) -> list[Mark]:
@@ -60,24 +81,28 @@ class Timeline:
 
 
 def timeline_of(parts: Parts, nodes: Sequence[NodeReport], at: datetime) -> Timeline:
-    """It moves once an hour, so that an open page is rarely sent again."""
-    start = at.replace(minute=0, second=0, microsecond=0) + timedelta(hours=1) - PERIOD
+    """It has the shortest scale that shows all, because the first hours would be invisible among 30 days."""
+    start = _DAYS.start(at)
     ids = tuple(one.host.id for one in nodes if one.host is not None)
     past = parts.store.read_cached(operations.latest_of_each, MOST_OPERATIONS, ids)
     spans = [one for one in parts.node_watch.history.after(start) if one.since <= at]
+    begun = [one.started_at for own in past.values() for one in own] + [one.since for one in spans]
+    scale = next((one for one in _SCALES if one.start(at) <= min(begun, default=at)), _DAYS)
 
     def lane(node: NodeReport) -> Lane:
         own = past.get(node.host.id, []) if node.host is not None else []
-        return _lane(node, [one for one in spans if one.name == node.name], own, start, at)
+        return _lane(node, [one for one in spans if one.name == node.name], own, scale, at)
 
-    return Timeline([lane(one) for one in nodes])
+    return Timeline([lane(one) for one in nodes], scale.unit)
 
 
 def _lane(
-    node: NodeReport, spans: Sequence[Span], past: Sequence[Operation], start: datetime, at: datetime
+    node: NodeReport, spans: Sequence[Span], past: Sequence[Operation], scale: Scale, at: datetime
 ) -> Lane:
+    start = scale.start(at)
+
     def x(moment: datetime) -> float:
-        return round(100 * min(max((moment - start) / PERIOD, 0), 1), 1)
+        return round(100 * min(max((moment - start) / scale.period, 0), 1), 1)
 
     shown = [one for one in past if one.kind in _SHAPES and start <= one.started_at <= at]
     marks = [
@@ -122,7 +147,7 @@ def _outages(spans: Sequence[Span]) -> list[Span]:
 
 def _availability(outages: int, watched: timedelta, whole: timedelta) -> str:
     found = counted(outages, "outage") if outages else "no outage seen"
-    if whole - watched < timedelta(hours=1):
+    if whole - watched < timedelta(hours=1) <= watched:
         return found
     hours = watched // timedelta(hours=1)
     length = counted(watched.days, "day") if watched.days else f"{hours} h" if hours else "under 1 h"
