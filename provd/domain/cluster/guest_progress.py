@@ -4,6 +4,9 @@ from enum import StrEnum
 
 from attrs import frozen
 
+NOT_STARTED = "it was not started"
+"""The detail of a guest that is done, and was not meant to run."""
+
 
 class GuestStage(StrEnum):
     WAITING = "waiting"

@@ -14,7 +14,7 @@ from attrs import Factory, define, evolve, frozen
 from provd.cluster.replace.moves import UnfinishedMove
 from provd.cluster.servers.answers import wait_until_answers
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.guest_progress import GuestProgress, GuestStage
+from provd.domain.cluster.guest_progress import NOT_STARTED, GuestProgress, GuestStage
 from provd.domain.cluster.guest_tasks import GuestAction, GuestOrder
 from provd.domain.cluster.servers import HOLD_DATA, NETWORK, Server, Servers
 from provd.domain.errors import ClusterFailed, SshFailed
@@ -132,7 +132,7 @@ class Schedule:
         if not order.starts or look.found.guest.is_template:
             if order.target:
                 await actions.take_off_the_list()
-            await actions.show(GuestStage.DONE, look.stored.node, "it was not started")
+            await actions.show(GuestStage.DONE, look.stored.node, NOT_STARTED)
             return
         for server in self._earlier(job, (one for one in self._servers.all if one.role in NETWORK)):
             await self._wait(job, self.jobs[server.vmid].ended, str(server))

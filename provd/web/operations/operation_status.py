@@ -11,12 +11,12 @@ from provd.domain.health import Contact
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome, Traits
-from provd.domain.text.wording import guest_label, listed
+from provd.domain.steps import StepRow
 from provd.profile.restore import compare
 from provd.progress.failures import explain, with_erased
 from provd.progress.timeline import MILESTONES
 from provd.store import activity, hosts, operations, profile_steps
-from provd.store.cluster import guest_progress, node_readings, snapshots
+from provd.store.cluster import guest_progress, guest_tasks, node_readings, snapshots
 from provd.store.database import Db, now
 from provd.store.machines import selftests, wipes
 from provd.web.daemon_parts import Parts
@@ -26,6 +26,7 @@ from provd.web.hosts.host_views import lacks_password
 from provd.web.operations.installer_log import installer_log_view
 from provd.web.operations.leftovers import leftovers_view
 from provd.web.operations.operation_steps import StepView, phases
+from provd.web.operations.rescue_result import partly_rescued, with_what_is_left
 from provd.web.operations.result import Result, result_of
 from provd.web.operations.selftests import selftest_view
 from provd.web.operations.system_disks import system_disks_view
@@ -48,11 +49,13 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
     installer = installer_log_view(parts.store, operation)
     is_done = operation.outcome is Outcome.DONE
     rows, guests = parts.sequencer.rows(operation), read(lambda db: _guests(db, operation))
+    result = _result(parts, operation, rows, is_latest=newer is None)
+    is_open = newer is None and not operation.active and not (result and result.is_final)
     return {
-        "result": result_of(operation, rows) or _partly_rescued(operation, guests),
+        "result": result,
         "installer": installer,
         "leftovers": leftovers_view(parts, host) if host is not None and newer is None else None,
-        "guest_tasks": guest_tasks_view(parts, host) if host and not newer and not operation.active else None,
+        "guest_tasks": guest_tasks_view(parts, host) if host and is_open else None,
         "going_home": return_card(parts, host) if host and not newer and is_done else {},
         "guest_progress": guests,
         "steps": phases(operation, rows),
@@ -74,7 +77,7 @@ def progress(parts: Parts, operation: Operation) -> dict[str, Any]:
             installer_failed=bool(installer["error"]),
             erased=_erased(parts, operation),
         ),
-        "retry": _retry(operation, host) if newer is None else None,
+        "retry": _retry(operation, host) if is_open else None,
         "again": _again(parts, operation),
         "newer": newer,
         "needs_password": operation.active and host is not None and lacks_password(parts, host, operation),
@@ -126,8 +129,7 @@ def progress_view(parts: Parts, operation: Operation) -> ProgressView:
 def _guests(db: Db, operation: Operation) -> list[GuestProgressView]:
     if not (found := guest_progress.of(db, operation.id)):
         return []
-    readings = node_readings.everyone(db).values()
-    names = {one.vmid: one.name for reading in readings for one in reading.guests if one.name}
+    names = _guest_names(db)
     return [
         {
             "vmid": one.vmid,
@@ -140,15 +142,23 @@ def _guests(db: Db, operation: Operation) -> list[GuestProgressView]:
     ]
 
 
-def _partly_rescued(operation: Operation, guests: Sequence[GuestProgressView]) -> Result | None:
-    """A rescue counts as failed even if only those guests stay behind for which its plan had no place."""
-    left = [one for one in guests if one["stage"] is not GuestStage.DONE]
-    if operation.kind is not Kind.GUESTS or operation.outcome is not Outcome.FAILED:
-        return None
-    if len(left) in (0, len(guests)) or any(one["node"] for one in left):
-        return None
-    names = listed([guest_label(one["vmid"], one["name"]) for one in left])
-    return Result(f"Guests rescued: {len(guests) - len(left)} of {len(guests)}", [f"Not rescued: {names}."])
+def _guest_names(db: Db) -> dict[int, str]:
+    readings = node_readings.everyone(db).values()
+    return {one.vmid: one.name for reading in readings for one in reading.guests if one.name}
+
+
+def _result(parts: Parts, operation: Operation, rows: Sequence[StepRow], *, is_latest: bool) -> Result | None:
+    read, host_id, result = parts.store.read, operation.host_id, result_of(operation, rows)
+    if operation.kind is Kind.GUESTS and operation.outcome is Outcome.FAILED:
+        result = read(lambda db: partly_rescued(guest_progress.of(db, operation.id), _guest_names(db)))
+    if result and is_latest and host_id is not None and _is_rescue_of_offline_node(parts, operation):
+        return with_what_is_left(result, operation.hostname, read(lambda db: guest_tasks.of(db, host_id)))
+    return result
+
+
+def _is_rescue_of_offline_node(parts: Parts, operation: Operation) -> bool:
+    report = parts.node_watch.reports().get(operation.hostname) if operation.kind is Kind.GUESTS else None
+    return report is not None and report.reading.contact is Contact.OFFLINE
 
 
 def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]:
@@ -192,8 +202,7 @@ def _evidence(parts: Parts, operation: Operation) -> Sequence[Activity]:
 def _again(parts: Parts, operation: Operation) -> Traits:
     """While the node is offline, another rescue does what is left for its guests."""
     traits = TRAITS[operation.kind]
-    report = parts.node_watch.reports().get(operation.hostname) if operation.kind is Kind.GUESTS else None
-    if report is None or report.reading.contact is not Contact.OFFLINE:
+    if not _is_rescue_of_offline_node(parts, operation):
         return traits
     return evolve(traits, again="rescue", again_label="Rescue the remaining guests")
 

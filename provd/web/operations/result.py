@@ -13,6 +13,9 @@ from provd.domain.text.wording import capitalized
 class Result:
     title: str
     problems: Sequence[str]
+    achieved: str = ""
+    is_final: bool = False
+    """Another attempt would achieve no more."""
 
 
 def result_of(operation: Operation, rows: Sequence[StepRow]) -> Result | None:
