@@ -8,7 +8,11 @@ DEAD = {"is_dead": True, "is_missed": True, "is_cluster_whole": False}
 
 
 def after(*kinds, outcome="done", on="pve3"):
-    return {"operations": tuple(Operation(id=7, kind=one, hostname=on, outcome=outcome) for one in kinds)}
+    return {
+        "operations": tuple(
+            Operation(id=7, kind=one, hostname=on, outcome=outcome, host_id=6) for one in kinds
+        )
+    }
 
 
 @pytest.mark.parametrize(
@@ -32,6 +36,8 @@ def after(*kinds, outcome="done", on="pve3"):
         (after("replacement") | {"has_updates": True}, "/updates", "die"),
         (after("replacement"), "/hosts/3#rebuild", "die"),
         (after("replacement", "rebuild") | {"has_discovered": True}, "/add", "die"),
+        (after("inspection", outcome=None, on="nuc2"), "/hosts/6/add", ""),
+        (after("inspection", on="nuc2"), "/hosts/6/add", "die"),
     ],
 )
 def test_the_next_step(facts, href, wish):

@@ -32,6 +32,7 @@ class Operation:
     hostname: str
     outcome: str | None
     """None: it is active."""
+    host_id: int | None = None
 
 
 @frozen(kw_only=True)
@@ -64,17 +65,21 @@ def next_step(facts: Facts) -> Step:
     if facts.rollout:
         page = "/updates" if facts.rollout == Kind.UPDATE else "/cluster"
         return Step(f"The {kind_words(facts.rollout)} of the cluster is not finished yet.", "Follow it", page)
+    last = next(iter(active or facts.operations), None)
+    if last and last.kind == Kind.INSPECTION and active:
+        text = f"The demo boots {last.hostname} from the network for you."
+        return Step(text, "Follow it", f"/hosts/{last.host_id}/add")
     if active:
         text = f"The {kind_words(active[0].kind)} of {active[0].hostname} is under way."
         return Step(text, "Follow it", f"/ops/{active[0].id}")
-    last = next(iter(facts.operations), None)
     if last and last.outcome != "done" and not facts.is_cluster_whole:
         text = f"The {kind_words(last.kind)} of {last.hostname} did not finish."
         return Step(text, "See what to do", f"/ops/{last.id}")
     if not facts.page:
         return Step(f"The tour needs {MORTAL}. Start a new demo to take it.")
     if not facts.is_cluster_whole:
-        return Step("The tour goes on when three nodes are in service.", "Show the nodes", "/")
+        text = "The tour goes on when provd sees three or more nodes, all healthy."
+        return Step(text, "Show the nodes", "/")
     return _after_death(facts) or evolve(_suggestion(facts), button=f"Let {MORTAL} die", wish=Wish.DIE)
 
 
@@ -104,6 +109,10 @@ def _after_death(facts: Facts) -> Step | None:
 
 
 def _suggestion(facts: Facts) -> Step:
+    last = next(iter(facts.operations), None)
+    if last and last.host_id and (last.kind, last.outcome) == (Kind.INSPECTION, "done"):
+        text = f"provd has read the disks of {last.hostname}, and can install it now."
+        return Step(text, "Install it", f"/hosts/{last.host_id}/add")
     done = {(one.kind, one.hostname) for one in facts.operations if one.outcome == "done"}
     if (Kind.REPLACE, MORTAL) not in done:
         return Step("What would you lose if a node died tonight?", "See the forecast", "/recovery")

@@ -6,7 +6,7 @@ from typing import Any
 
 import httpx
 import trio
-from attrs import define
+from attrs import define, fields_dict
 
 from deploy.lab.cluster import ha
 from deploy.lab.cluster.cluster import Cluster
@@ -111,8 +111,7 @@ class Tour:
             gone=tuple(one.name for one in off if guests.is_gone(state, one)),
             awaits_guests=any(one["name"] == "return" for one in health["attention"]),
             operations=tuple(
-                Operation(id=one["id"], kind=one["kind"], hostname=one["hostname"], outcome=one["outcome"])
-                for one in operations
+                Operation(**{name: one[name] for name in fields_dict(Operation)}) for one in operations
             ),
             rollout=rollout["kind"] if rollout and not rollout["ended_at"] else "",
             is_cluster_whole=len(nodes) >= 3 and all(one["status"] == "well" for one in nodes),
