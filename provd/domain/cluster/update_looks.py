@@ -82,6 +82,13 @@ def with_boot(result: UpdateResult, first: Look, last: Look) -> UpdateResult:
     return evolve(result, old_kernel=first.kernel, new_kernel=last.kernel, restarted=restarted)
 
 
+def with_guests(
+    result: UpdateResult, looks: Looks, now: Sequence[Guest] | None, *, kept_running: bool
+) -> UpdateResult:
+    running = tuple(one.vmid for one in now or () if one.status == "running")
+    return evolve(result, guests=interrupted(looks, now, kept_running=kept_running), running=running)
+
+
 def interrupted(
     looks: Looks, now: Sequence[Guest] | None, *, kept_running: bool
 ) -> tuple[GuestResult, ...] | None:

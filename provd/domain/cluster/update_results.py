@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from datetime import datetime
 from enum import StrEnum
 
-from attrs import frozen
+from attrs import field, frozen
 
 from provd.domain.cluster.updates import Package
 from provd.domain.operations import Kind, Operation, Outcome
@@ -71,6 +71,8 @@ class UpdateResult:
     restarted: bool | None = None
     guests: tuple[GuestResult, ...] | None = None
     """The worst first. Those that ran on undisturbed are left out."""
+    running: tuple[int, ...] = ()
+    """The guests that provd has seen running at the end, on any node."""
     kept_files: tuple[str, ...] | None = None
     """The owner's configuration files, beside which a package has put its new version."""
     is_partial: bool = False
@@ -78,7 +80,7 @@ class UpdateResult:
 
     @property
     def is_recorded(self) -> bool:
-        return self != UpdateResult()
+        return self != UpdateResult(running=self.running)
 
     @property
     def package_words(self) -> str:
@@ -194,20 +196,26 @@ class UpdateRun:
     """The oldest first. A node that was tried again has several."""
     not_reached: tuple[str, ...] = ()
     """The nodes of a rollout that have had no attempt."""
+    flaw: str = field()
+    """Why a run without a failure is no full success, like `104 files was not back at the end`.
+
+    It is a field, so that it stays when a filter takes attempts away.
+    """
+
+    @flaw.default
+    def _left_off(self) -> str:
+        """A retry does not list a guest that was off from its start, so its silence proves nothing."""
+        off: dict[int, GuestResult] = {}
+        for result in (one.result for one in self.attempts):
+            off = {vmid: one for vmid, one in off.items() if vmid not in result.running}
+            off |= {one.vmid: one for one in result.guests or () if one.interruption is Interruption.NOT_BACK}
+        looks_harmless = self.state in (RunState.DONE, RunState.UNFINISHED, RunState.CANCELLED)
+        return listed([*map(str, off.values())]) if looks_harmless else ""
 
     @property
     def summary(self) -> str:
         """Like `3 nodes, 24 min, done` or `skipped: pve2 is offline`."""
         return ", ".join(self._facts())
-
-    @property
-    def flaw(self) -> str:
-        """Why a run without a failure is no full success, like `104 files was not back at the end`."""
-        last = {one.operation.hostname: one.result for one in self.attempts}.values()
-        off = [
-            str(one) for it in last for one in it.guests or () if one.interruption is Interruption.NOT_BACK
-        ]
-        return listed(off) if self.state in (RunState.DONE, RunState.UNFINISHED) else ""
 
     def _facts(self) -> Iterator[str]:
         if nodes := {one.operation.hostname for one in self.attempts}:

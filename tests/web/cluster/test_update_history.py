@@ -12,7 +12,9 @@ from provd.cli.client import Client
 from provd.cli.members.update_history import history
 from provd.cli.operations import finish, show
 from provd.domain.activity import Activity, Event
+from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.schedule import Opening, Run, RunResult
+from provd.domain.cluster.update_looks import Look, Looks, with_guests
 from provd.domain.cluster.update_results import GuestResult, Interruption, UpdateResult
 from provd.domain.cluster.updates import Package
 from provd.domain.errors import Reason
@@ -33,6 +35,7 @@ RESULT = UpdateResult(
     guests=(GuestResult(vmid=104, name="files", interruption=Interruption.OFF, off_seconds=40),),
     kept_files=("/etc/issue",),
 )
+STAYED_OFF = ", but 104 files was not back at the end"
 SAID = (
     "1 package updated, 1 removed; restarted, kernel 6.17.2 → 6.17.4; 104 files was off for 40 s; "
     "1 configuration file kept"
@@ -137,6 +140,53 @@ async def rollout(parts, meanwhile, *, count=2, day=9):
 async def test_a_rollout_that_has_lost_a_node_is_not_done(parts, drop, why):
     said, _ = await rollout(parts, lambda db, two: drop(db, two.id))
     assert said == f"pve1, 20 min, unfinished: {why}"
+
+
+def with_files(before, after):
+    """The result of pve2, whose guest has these states. None: the cluster does not answer."""
+    guest = partial(Guest, vmid=104, kind="qemu", node="pve2", name="files")
+    look = Look(boot_id="1", kernel="6.17.2", tasks=())
+    ran = (guest(status=before),) if before == "running" else ()
+    looks = Looks(node="pve2", run_name="1", first=look, last=look, guests=ran)
+    return with_guests(UpdateResult(), looks, after and [guest(status=after)], kept_running=True)
+
+
+@pytest.mark.parametrize(
+    ("before", "after"),
+    [("stopped", "stopped"), ("stopped", None), ("stopped", "running"), ("running", "running")],
+)
+async def test_a_guest_counts_as_off_until_a_retry_has_seen_it_run(parts, before, after):
+    def twice(db, two):
+        add(db, two, at(9, 6), with_files("running", "stopped"), cause="files is off")
+        add(db, two, at(9, 12), with_files(before, after))
+
+    said, _ = await rollout(parts, twice)
+    assert said == "2 nodes, 20 min, done" + ("" if after == "running" else STAYED_OFF)
+
+
+async def test_the_filter_does_not_hide_a_guest_of_another_node(parts):
+    def differently(db, two):
+        add(db, hosts.everyone(db)[0], at(9, 6), RESULT)
+        add(db, two, at(9, 12), with_files("running", "stopped"))
+
+    await rollout(parts, differently)
+    run, _ = (await view(parts, f"{HISTORY}?package=ssl"))["runs"]
+    assert len(run["attempts"]) == 1
+    assert run["summary"].endswith(f"done{STAYED_OFF}")
+
+
+@pytest.mark.parametrize(
+    ("outcome", "state"), [(Outcome.DONE, "unfinished"), (Outcome.CANCELLED, "cancelled")]
+)
+async def test_a_rollout_that_ends_early_names_a_guest_that_stayed_off(parts, outcome, state):
+    def without_pve2(db, _):
+        number = operations.open_(db, hosts.everyone(db)[0], Kind.UPDATE, "anna", at(9, 6)).id
+        update_results.put(db, number, with_files("running", "stopped"))
+        operations.close(db, number, outcome, Reason(""), at(9, 7))
+
+    said, _ = await rollout(parts, without_pve2)
+    assert state in said
+    assert said.endswith(STAYED_OFF)
 
 
 async def test_the_update_of_another_node_is_no_part_of_a_rollout(parts):

@@ -9,7 +9,7 @@ from attrs import evolve
 
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Guest
-from provd.domain.cluster.update_looks import Awaited, Look, Looks, interrupted, with_boot, with_packages
+from provd.domain.cluster.update_looks import Awaited, Look, Looks, with_boot, with_guests, with_packages
 from provd.domain.cluster.update_results import NOT_RECORDED, Interruption, UpdateResult
 from provd.domain.errors import OutsideFailed, Refused
 from provd.operations.steps.context import Context, restart_of
@@ -113,7 +113,7 @@ async def _compare(context: Context, looks: Looks, seconds: float) -> tuple[Upda
     is_partial = found is None or found.versions is None or found.is_busy or looks.awaited is not None
     is_partial = is_partial or (found is not None and found.stops_guests)
     kept_running = found is not None and result.restarted is False
-    result = evolve(result, guests=interrupted(looks, guests, kept_running=kept_running))
+    result = with_guests(result, looks, guests, kept_running=kept_running)
     return evolve(result, is_partial=is_partial and result.is_recorded), looks
 
 
