@@ -417,6 +417,8 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("release", GOOD, OK, "9.2-1"),
     ("release", evolve(GOOD, image="8.4-1"), WARNING, "8.4-1"),
     ("release", seen(releases={"pve1": "8.4.1", "pve3": "9.1"}), WARNING, "pve1 8.4.1"),
+    ("release", seen(releases={"pve1": "8.4.1"}), WARNING, "To upgrade the cluster to Proxmox VE 9"),
+    ("release", evolve(GOOD, image="8.4-1"), WARNING, "Import an image of Proxmox VE 9"),
     ("release", seen(releases={"pve1": "8.4.1", "pve2": "9.1"}), OK, "9.2-1"),
     ("release", evolve(GOOD, image=ExternalInstaller("http://x/")), WARNING, ""),
     ("release", seen(releases={"pve1": "strange"}), WARNING, "9.2-1"),
@@ -661,6 +663,11 @@ def test_the_table_covers_all_checks() -> None:
     names = {check.name for check in run_checks(facts).checks}
     assert set(tried) == names
     assert {name for name, results in tried.items() if results != {True, False}} == {"host"}
+
+
+def test_a_major_upgrade_passes_from_the_first_node_to_the_last() -> None:
+    for pve1, pve2, verdict in (("8.4.1", "8.4.1", WARNING), ("9.2", "8.4.1", OK), ("9.2", "9.2", OK)):
+        assert run_checks(seen(releases={"pve1": pve1, "pve2": pve2, "pve3": "8.4.1"})).verdict is verdict
 
 
 def test_a_member_of_a_healthy_cluster_passes() -> None:

@@ -148,10 +148,15 @@ def release(facts: Facts) -> Check | None:
     if "releases" in facts.survey.unseen or 0 in majors:
         sentence = f"Not all nodes report their release, so Proxmox VE {facts.image} was not compared."
         return warning("release", sentence, evidence)
+    stay = f"an image of Proxmox VE {max(majors)} and make it the default."
     if new < min(majors):
-        age = "older"
+        age, advice = "older", f"Import {stay}"
     elif new > max(majors):
         age = "newer"
+        advice = (
+            f"To upgrade the cluster to Proxmox VE {new}, continue, and rebuild each other node too, as "
+            f"`provd cluster rebuild` does. Otherwise import {stay}"
+        )
     else:
         return ok(
             "release",
@@ -163,7 +168,7 @@ def release(facts: Facts) -> Check | None:
         "release",
         f"Proxmox VE {facts.image} is {age} than all other nodes. Migration may only work in one direction.",
         evidence,
-        f"Import an image of Proxmox VE {max(majors)} and make it the default.",
+        advice,
     )
 
 
