@@ -1,5 +1,7 @@
 """The checks of what a running member says about itself, from its shell to the result."""
 
+import re
+
 import pytest
 from attrs import evolve
 
@@ -111,6 +113,16 @@ def with_ceph(**changes):
 def test_results(name, facts, result):
     check = found(facts, name)
     assert ("final" if check.final else check.result) == result
+
+
+def test_each_repository_that_is_advised_beside_a_key_works():
+    facts = evolve(with_ceph(ceph_enterprise=True), profile=evolve(SUBSCRIBED, repositories=None))
+    advised = re.findall(r"`repositories: (.+?)`", found(facts, "ceph packages").advice)
+    assert advised
+    for name in advised:
+        profile = evolve(facts.profile, repositories=Repositories(name))
+        assert not list(profile.validation_errors())
+        assert found(evolve(facts, profile=profile), "ceph packages").result is Result.OK
 
 
 @pytest.mark.parametrize(

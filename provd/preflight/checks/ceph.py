@@ -41,6 +41,12 @@ def packages(facts: Facts) -> Check | None:
     name, release, profile = "ceph packages", facts.risks.ceph_release, facts.profile
     if not release:
         return impossible(name, f"provd could not read which release of Ceph {facts.name} runs.")
+    if profile.subscription_key and profile.repositories is None and facts.risks.ceph_enterprise:
+        return impossible(
+            name,
+            "Ceph comes from the enterprise repository. The profile has a key, but names no repository.",
+            advice="In its profile, also set `repositories: enterprise`.",
+        )
     has_no_key = profile.repositories is Repositories.ENTERPRISE and not profile.subscription_key
     if has_no_key or (profile.repositories is None and facts.risks.ceph_enterprise):
         return impossible(
