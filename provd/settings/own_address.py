@@ -1,8 +1,9 @@
 """Finds this machine's addresses, to propose interface, subnet and public URL."""
 
 from contextlib import suppress
-from ipaddress import IPv4Interface, ip_address
+from ipaddress import IPv4Address, IPv4Interface, ip_address
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from attrs import frozen
 
@@ -53,6 +54,22 @@ def proposed_address(config: Config) -> OwnAddress | None:
         and (listen.is_unspecified or listen == one.address.ip)
     )
     return next(fitting, None)
+
+
+def has_moved(config: Config) -> bool:
+    """Whether the public URL led directly to provd, at an address that this machine no longer has.
+
+    A name, another port or an address outside the subnet may be that of a proxy or a router.
+    """
+    server, subnet = config.server, config.pxe.subnet
+    url = urlsplit(server.public_url)
+    try:
+        address = IPv4Address(url.hostname or "")
+        own = {it.ip for one in interfaces.interfaces() for it in one.addresses}
+    except (OSError, ValueError):
+        return False
+    is_own_port = url.scheme == "http" and (url.port or 80) == server.listen_port
+    return is_own_port and subnet is not None and address in subnet and address not in own
 
 
 def url_at(config: Config, own: OwnAddress | None) -> str:

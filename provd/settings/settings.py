@@ -22,7 +22,7 @@ from provd.notifications.notifier import Notifier, read_target
 from provd.settings import keys, rules, sealing
 from provd.settings.keys import Values, path_of
 from provd.settings.layers import layers_of, stored_types
-from provd.settings.own_address import own_addresses, proposed_address, url_at
+from provd.settings.own_address import has_moved, own_addresses, proposed_address, url_at
 from provd.store import hosts, operations, settings
 from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import accounts
@@ -151,11 +151,16 @@ class Settings:
     def proposed_network(self, interface: str | None = None) -> dict[str, str]:
         """Interface, subnet and public URL for this machine. Only the URL if it has no address on a LAN."""
         config = self.wanted
-        if interface not in (None, config.pxe.interface):
+        has_left = self.is_url_outdated and not self.file_of("pxe.subnet") and not proposed_address(config)
+        if interface is not None and (interface != config.pxe.interface or has_left):
             config = evolve(config, pxe=evolve(config.pxe, interface=interface, subnet=None))
         own = proposed_address(config)
         lan = {"pxe.interface": own.interface, "pxe.subnet": str(own.address.network)} if own else {}
         return {**lan, keys.PUBLIC_URL: url_at(config, own)}
+
+    @property
+    def is_url_outdated(self) -> bool:
+        return keys.PUBLIC_URL in self.stored and not self.file_of(keys.PUBLIC_URL) and has_moved(self.wanted)
 
     async def confirm_network(self, chosen: Values | None = None, *, by: str) -> None:
         """Turn network boot on. provd's proposal fills in what is neither `chosen` nor set."""
@@ -166,7 +171,9 @@ class Settings:
             names = ", ".join(dict.fromkeys(own.interface for own in own_addresses())) or "none"
             reason = f"needs an IPv4 address on a LAN, where provd listens. Interfaces with one: {names}"
             raise Invalid(f"pxe.interface: {reason}", "pxe.interface", [(("pxe", "interface"), reason)])
-        if keys.PUBLIC_URL in self.stored:
+        subnet = proposed.get("pxe.subnet")
+        follows = self.is_url_outdated and subnet is not None and given.get("pxe.subnet", subnet) == subnet
+        if keys.PUBLIC_URL in self.stored and not follows:
             del proposed[keys.PUBLIC_URL]
         values = {
             key: value for key, value in {"pxe.enabled": True, **proposed}.items() if not self.file_of(key)

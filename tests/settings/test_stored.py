@@ -1,19 +1,24 @@
 """Settings in the database, beneath the files."""
 
 import subprocess
+from ipaddress import IPv4Interface
 
 import pytest
+from attrs import evolve
 
+from provd.cli.onboarding.settings import confirm_network
 from provd.domain.disks.names import parse_disk
 from provd.domain.disks.resolution import UnclearDisk, resolve
 from provd.domain.errors import ConfigError, Invalid
 from provd.domain.installation.install_plan import parse_root_password_hash
 from provd.domain.machines.hardware import Disk
 from provd.domain.text.secrets import Secret
+from provd.netboot import interfaces
 from provd.settings import layers
 from provd.settings.layers import load_settings
 from provd.store import settings
 from provd.system.password_hash import sha512_crypt
+from web.commands import open_commands
 
 
 async def test_network_boot_is_off_until_it_is_confirmed(started):
@@ -29,6 +34,32 @@ async def test_network_boot_is_off_until_it_is_confirmed(started):
         assert (parts.config.pxe.interface, str(parts.config.pxe.subnet)) == ("eth7", "192.0.2.0/24")
         assert parts.config.pxe.enabled
         assert not parts.settings.pending
+
+
+@pytest.mark.parametrize("by_command", [True, False])
+@pytest.mark.parametrize(
+    ("old", "address", "given", "new"),
+    [
+        ("192.0.2.5:8080", "192.0.2.9", {}, "192.0.2.9:8080"),
+        ("192.0.2.5:8080", "198.51.100.9", {"interface": "eth7"}, "198.51.100.9:8080"),
+        ("192.0.2.5:8080", "172.17.0.2", {"interface": "eth7", "subnet": "192.0.2.0/24"}, None),
+        ("provd.lan:8080", "192.0.2.9", {}, None),
+        ("192.0.2.7:81", "192.0.2.9", {}, None),
+        ("203.0.113.1:8080", "192.0.2.9", {}, None),
+    ],
+)
+async def test_only_a_direct_url_follows_a_move(started, monkeypatch, by_command, old, address, given, new):
+    async with started() as parts:
+        await parts.settings.confirm_network({"server.public_url": f"http://{old}"}, by="ann")
+        moved = evolve(interfaces.interfaces()[0], addresses=[IPv4Interface(f"{address}/24")])
+        monkeypatch.setattr(interfaces, "interfaces", lambda: [moved])
+        if by_command:
+            async with open_commands(parts) as run:
+                ended = await run(confirm_network, "--yes", *(f"--{key}={given[key]}" for key in given))
+            assert f"as http://{new or old}" in ended.output
+        else:
+            await parts.settings.confirm_network({f"pxe.{key}": given[key] for key in given}, by="ann")
+        assert parts.settings.wanted.server.public_url == f"http://{new or old}"
 
 
 def test_a_named_file_must_exist(started, tmp_path):

@@ -131,7 +131,8 @@ def confirm_network(
     own: Json = next((one for one in view["addresses"] if one["interface"] == interface), {})
     chosen = {"interface": interface, "subnet": subnet or own.get("subnet"), "public_url": public_url}
     url = current[PUBLIC_URL]
-    if url["source"] == "default":
+    has_moved = view.get("public_url_outdated") and chosen["subnet"] == own.get("subnet")
+    if url["source"] == "default" or has_moved:
         chosen["public_url"] = public_url or own.get("public_url")
     where = f"{chosen['subnet']} on {interface}, as {chosen['public_url'] or url['value']}"
     if chosen["subnet"]:  # Otherwise provd explains what is wrong.

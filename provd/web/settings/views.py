@@ -31,6 +31,8 @@ class SettingsView(TypedDict):
     settings: Sequence[SettingView]
     network_confirmed: bool
     """False: provd answers no DHCP request, because nobody has decided about network boot."""
+    public_url_outdated: bool
+    """It has an address that provd's machine no longer has. Confirming the network replaces it."""
     proposal: Mapping[str, str]
     """What provd proposes for the network, by key."""
     addresses: Sequence[OwnAddressView]
@@ -52,6 +54,7 @@ def settings_view(parts: Parts) -> SettingsView:
     return {
         "settings": [setting_view(parts, key) for key in names],
         "network_confirmed": config.network_confirmed,
+        "public_url_outdated": settings.is_url_outdated,
         "proposal": settings.proposed_network(),
         "addresses": [
             {
