@@ -30,11 +30,18 @@ def operation() -> None:
 
 
 def find(client: Client, wanted: str) -> Json:
-    """By its number, or the latest one of a host."""
+    """By its number, or the latest one of a host, also of a removed one."""
     if wanted.isdigit():
         by_number: Json = client.get(f"/api/operations/{wanted}")
         return by_number
-    host = client.host(wanted)
+    try:
+        host = client.host(wanted)
+    except Failed:
+        recent: list[Json] = client.get("/api/operations", limit=1000)["operations"]
+        for one in recent:
+            if one["host_id"] is None and one["hostname"].lower() == wanted.lower():
+                return one
+        raise
     latest: list[Json] = client.get("/api/operations", host_id=host["id"], limit=1)["operations"]
     if not latest:
         raise Failed(f"{host['hostname']} has no operations")

@@ -3,7 +3,7 @@
 import click
 
 from provd.cli.client import Client, Json
-from provd.cli.errors import Blocked, WrongUse
+from provd.cli.errors import Blocked, Failed, WrongUse
 from provd.cli.operations import find, finish
 from provd.cli.output import (
     confirm,
@@ -113,13 +113,28 @@ def described(disk: Json) -> str:
     return f"{disk['device']} ({about})" if about else disk["device"]
 
 
+def _certificate(client: Client, wanted: str) -> Json:
+    """An earlier one is only named: the disks may have new data since, or be those of another machine."""
+    try:
+        found: Json = client.get(f"/api/operations/{find(client, wanted)['id']}/certificate")
+    except Failed as exc:
+        for one in client.get("/api/certificates")["certificates"]:
+            if one["hostname"].lower() == wanted.lower():
+                raise Failed(
+                    f"{exc.message.rstrip('.')}. The last certificate with this name is of "
+                    f"{minute(one['erased_at'])}: `provd operation certificate {one['operation_id']}`"
+                ) from exc
+        raise
+    return found
+
+
 @click.command()
 @click.argument("operation")
 @output_option
 @click.pass_obj
 def certificate(client: Client, operation: str, output: str) -> None:
     """Show what an operation has erased, and how."""
-    found = client.get(f"/api/operations/{find(client, operation)['id']}/certificate")
+    found = _certificate(client, operation)
     if output == "json":
         print_json(found)
         return

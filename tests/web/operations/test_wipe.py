@@ -2,15 +2,17 @@
 
 from attrs import evolve
 
+from provd.cli import wipe as commands
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.errors import Reason
 from provd.domain.machines.identity import Identity
 from provd.domain.machines.wipe import DiskState, Wipe, WipedDisk
 from provd.domain.operations import Kind, Operation, Outcome
-from provd.store import operations
+from provd.store import hosts, operations
 from provd.store.host_changes import Change
 from provd.store.machines import wipes
 from provd.web.daemon_parts import Parts
+from web.commands import open_commands
 from web.page_lab import EVIL, Page, html, register
 
 KNOWN = WipedDisk(names=("WX1",), device="/dev/sda", model=EVIL, serial="WX1", state=DiskState.WAITING)
@@ -80,3 +82,24 @@ async def test_a_cancelled_wipe_names_what_is_lost(parts: Parts) -> None:
     assert "progress" not in [tag for tag, _ in page.elements]
     assert "Nothing is erased until then" not in page.text.partition("Steps")[0]
     assert "Partly erased" in await html(parts, f"/ops/{operation.id}/certificate")
+
+
+async def test_a_name_finds_the_certificate_of_a_removed_host_but_not_for_its_successor(parts: Parts) -> None:
+    host = await register(parts, "pve1")
+
+    def erase_and_remove(change: Change) -> None:
+        operation = operations.open_(change.db, host, Kind.WIPE, "a test", change.at)
+        erased = KNOWN.after(DiskState.ERASED, 100, "overwrite", change.at)
+        wipes.put(change.db, operation.id, Wipe(disks=(erased,), machine=MACHINE, ordered_at=change.at))
+        operations.close(change.db, operation.id, Outcome.DONE, Reason(""), change.at)
+        hosts.remove(change.db, host.id)
+
+    await parts.fleet.change(erase_and_remove)
+    async with open_commands(parts) as run:
+        assert "WX1" in (await run(commands.certificate, "PVE1")).output
+        assert "Host pve2 not found" in (await run(commands.certificate, "pve2")).output
+        await register(parts, "pve1", 2)
+        refused = await run(commands.certificate, "pve1")
+        assert refused.exit_code == 1
+        assert "`provd operation certificate 1`" in refused.output
+        assert "WX1" in (await run(commands.certificate, "1")).output
