@@ -2,7 +2,6 @@
 
 import getpass
 import json
-import os
 import socket
 import ssl
 import sys
@@ -16,6 +15,7 @@ import click
 from provd.cli.client import Client, Json, login_file
 from provd.cli.errors import Failed, Unreachable, WrongUse
 from provd.cli.output import confirm, yes_option
+from provd.cli.output_file import writing
 from provd.domain.errors import Invalid
 
 POLL_SECONDS = 1.0
@@ -103,10 +103,8 @@ def ask_for_token(client: Client, url: str) -> str:
 def save(saved: Json) -> None:
     file = login_file()
     file.parent.mkdir(mode=0o700, parents=True, exist_ok=True)
-    new = file.with_suffix(".new")
-    with open(os.open(new, os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o600), "w") as target:
-        json.dump(saved, target)
-    new.replace(file)
+    with writing(file, ()) as target:
+        target.write(json.dumps(saved).encode())
 
 
 @click.command()

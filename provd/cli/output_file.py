@@ -33,7 +33,9 @@ def described(file: Path) -> str:
 
 
 def cannot_write(file: Path, error: OSError, command: Sequence[str]) -> Failed:
-    """`command` has the arguments of provd that come before the name of the file."""
+    """`command` has provd's arguments before the name of the file. Empty: its place is fixed."""
+    if not command:
+        return Failed(f"Cannot write {file}: {error.strerror}")
     advice = "Choose another place" + (f" with {command[-1]}" if command[-1] in ("--output", "--to") else "")
     if in_docker():
         line = f"{EXEC} provd {shlex.join(command)} - > {shlex.quote(file.name)}"

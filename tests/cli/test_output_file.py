@@ -7,7 +7,9 @@ from types import SimpleNamespace
 import pytest
 from click.testing import CliRunner
 
+from provd.cli import login
 from provd.cli.backup import backup
+from provd.cli.errors import Failed
 from provd.cli.onboarding.recovery import download
 
 
@@ -21,3 +23,15 @@ def test_a_backup_job_of_another_user_can_read_only_the_encrypted_copy(tmp_path,
     finally:
         os.umask(before)
     assert (file.read_bytes(), file.stat().st_mode & 0o777) == (b"content", mode)
+
+
+def test_a_login_is_private_and_leaves_no_draft_with_its_token(tmp_path, monkeypatch):
+    file = tmp_path / "login.json"
+    monkeypatch.setattr(login, "login_file", lambda: file)
+    file.mkdir()
+    with pytest.raises(Failed, match="Cannot write"):
+        login.save({"token": "secret"})
+    assert list(tmp_path.iterdir()) == [file]
+    file.rmdir()
+    login.save({"token": "secret"})
+    assert (file.read_text(), file.stat().st_mode & 0o777) == ('{"token": "secret"}', 0o600)
