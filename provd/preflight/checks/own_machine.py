@@ -8,11 +8,18 @@ from provd.cluster.status.own_guest import NAME_IT
 from provd.domain.checks import Check, ok, unknown, warning
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.servers import NETWORK
-from provd.domain.text.wording import listed
+from provd.domain.text.wording import duration, listed
 from provd.preflight.facts import Facts
 from provd.preflight.protection import runs_provd
+from provd.store import run_marker
 
-_RESUME = "Afterwards it waits until you resume the operation."
+
+def _afterwards() -> str:
+    waits = "it waits until you resume the operation."
+    if not run_marker.CONTAINER.exists():
+        return f"Afterwards {waits}"
+    limit = duration(run_marker.LONGEST_ABSENCE)
+    return f"If provd is back within {limit}, it continues by itself. Otherwise {waits}"
 
 
 def unknown_place(facts: Facts) -> Check | None:
@@ -29,10 +36,10 @@ def unknown_place(facts: Facts) -> Check | None:
 def check_provd(facts: Facts, plan: GuestPlan, own: Guest | None) -> Iterator[Check]:
     """`own` is the guest in which provd runs."""
     if runs_provd(facts.host):
-        yield warning("provd", f"provd runs on {facts.name}, and stops with it. {_RESUME}")
+        yield warning("provd", f"provd runs on {facts.name}, and stops with it. {_afterwards()}")
     elif own is not None and any(one.vmid == own.vmid for one in plan.shut_down):
         message = f"{facts.own_guest}, which is shut down. {facts.name} restarts and starts it without provd."
-        yield warning("provd", f"{message} {_RESUME}")
+        yield warning("provd", f"{message} {_afterwards()}")
     elif facts.own_guest:
         yield ok("provd", f"{facts.own_guest}. It migrates to another node first.")
     elif (plan.shut_down or plan.restarted) and (question := unknown_place(facts)) is not None:
