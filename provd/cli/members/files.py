@@ -20,7 +20,7 @@ from provd.cli.output import (
     print_table,
     yes_option,
 )
-from provd.cli.output_file import cannot_write
+from provd.cli.output_file import STDOUT, cannot_write, writing
 from provd.domain.text.file_names import escaped, unescaped
 from provd.domain.text.labels import source_label
 from provd.domain.text.wording import size
@@ -219,8 +219,6 @@ def _print_changes(found: Json) -> None:
 
 def _download(client: Client, host: str, api: str, found: Json, to: str, yes: bool) -> Path | None:
     """The file gets its name only when it is complete. None: it went to stdout."""
-    from tempfile import TemporaryDirectory
-
     entry, source = found["entry"], found["source"]["name"]
 
     def receive(target: IO[bytes]) -> None:
@@ -236,6 +234,7 @@ def _download(client: Client, host: str, api: str, found: Json, to: str, yes: bo
         receive(sys.stdout.buffer)
         return None
     file = Path(to)
+    command = ["host", "files", host, entry["path"], "--from", _name(found["source"]), "--to"]
     try:
         if file.is_dir() or to.endswith("/"):
             file /= Path(entry["name"] or _name(found["source"])).name + (
@@ -245,15 +244,11 @@ def _download(client: Client, host: str, api: str, found: Json, to: str, yes: bo
             raise WrongUse(f"{file} is not a regular file. Choose another name with --to")
         if existed := os.path.lexists(file):
             confirm(f"{file} exists. Overwrite it?", yes)
-        with TemporaryDirectory(prefix=".provd-", dir=file.parent) as directory:
-            new = Path(directory, "download")
-            new.touch(0o600)
-            with new.open("wb") as target:
-                receive(target)
+        # Here, `-` is the name of a file.
+        with writing(file.absolute() if file == STDOUT else file, command) as target:
+            receive(target)
             if not existed and os.path.lexists(file):
                 confirm(f"{file} was created meanwhile. Overwrite it?", yes)
-            new.replace(file)
     except OSError as exc:
-        command = ["host", "files", host, entry["path"], "--from", _name(found["source"]), "--to"]
         raise cannot_write(file, exc, command) from exc
     return file

@@ -206,6 +206,8 @@ async def test_the_command_lists_compares_and_downloads(command, tmp_path):
     assert (file.read_text(), file.stat().st_mode & 0o777) == ("mine", 0o600)
     await command("/opt/app/config.yml", "-d", "--from", "snapshot", "--yes")
     assert file.read_text() == "default"
+    await command("/opt/app/config.yml", "--to", "./-")
+    assert file.with_name("-").read_text() == "mine"
 
 
 async def test_the_command_takes_a_day_or_a_number_as_the_source(parts, command):
