@@ -158,10 +158,10 @@ class Forecaster:
         read = partial(self.rescues.facts, host, _CONFIRMED, stopped=death.stopped, among=death.guests)
         facts = await read(death.own, ways.moment(Way.RESCUE))
         plan = plans.of(facts)
-        if refused := await ways.follow_rescue(plan.guests, facts):
-            facts, plan = _second_start(facts, plan, await read(refused, ways.moment(Way.RESCUE)))
-            vmids = {one.vmid for one in refused}
-            await ways.follow_rescue([one for one in plan.guests if one.vmid in vmids], facts)
+        if left := await ways.follow_rescue(plan.guests, facts):
+            facts, plan = _second_start(facts, plan, await read(left, ways.moment(Way.RESCUE)))
+            vmids = {one.vmid for one in left}
+            await ways.follow_rescue([one for one in plan.guests if one.vmid in vmids], facts, is_last=True)
         await ways.follow_replacement()
         return ways, Scenario(
             failure=failure,
@@ -180,7 +180,7 @@ def _second_start(facts: RescueFacts, plan: RescuePlan, later: RescueFacts) -> t
         if one.target and one.vmid not in again
     }
     guests = [again.get(one.vmid) or evolve(one, has_its_room=one.vmid in came) for one in facts.guests]
-    facts = evolve(facts, guests=guests, offers=later.offers)
+    facts = evolve(facts, guests=guests, offers=later.offers, present=facts.present | later.present)
     rows = {one.vmid: one for one in decide(facts, evolve(_CONFIRMED, guests=tuple(came.values()))).guests}
     return facts, evolve(plan, guests=tuple(rows[it.vmid] if it.vmid in again else it for it in plan.guests))
 

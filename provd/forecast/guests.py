@@ -34,9 +34,11 @@ class Ways:
     def moment(self, way: Way) -> Aftermath:
         return Aftermath.at(self.death, self.failure, way, dict(self.known))
 
-    async def follow_rescue(self, rows: Sequence[PlannedGuest], facts: RescueFacts) -> list[StoredGuest]:
-        """`rows` have servers before their clients. Returns the guests that need a second start."""
-        stranded, refused = {one.vmid: one for one in facts.guests}, []
+    async def follow_rescue(
+        self, rows: Sequence[PlannedGuest], facts: RescueFacts, *, is_last: bool = False
+    ) -> list[StoredGuest]:
+        """`rows` have servers before their clients. If one needs a second start, returns all that stay."""
+        stranded, refused, left = {one.vmid: one for one in facts.guests}, [], []
         for row in rows:
             moment = self.moment(Way.RESCUE)
             stored, guest = stranded[row.vmid].stored, stranded[row.vmid].guest
@@ -47,14 +49,16 @@ class Ways:
                 guest = (await moment.fate(stored, row.backup)).guest
                 if row.source is Source.BACKUP and better_replica(guest, [it.key for it in row.losses]):
                     refused.append(stored)
-                    continue
-            if not row.target or _waits_in_vain(row, guest):
+                    if not is_last:
+                        continue
+            if not row.target or stored in refused or _waits_in_vain(row, guest):
+                left.append(stored)
                 for copy in (one for one in (guest.replica, guest.backup) if one is not None):
                     self._keep(await _judge(moment, stored, guest, copy, Way.BY_HAND))
                 continue
             found = await _judge(moment, stored, guest, _copy_of(row, guest), Way.RESCUE)
             self._keep(_as_planned(found, row, guest) if found.way is Way.RESCUE else found)
-        return refused
+        return [*refused, *left] if refused and not is_last else []
 
     async def follow_replacement(self) -> None:
         """Each server that comes back can bring more copies within reach."""

@@ -243,3 +243,41 @@ async def test_no_replica_is_promised_on_a_node_that_the_first_start_has_filled(
         ("rescue", "backup", "pve1") if hours else ("by_hand", "replica", ""),
         bool(hours),
     )
+
+
+def old_replica_without_backup(site, *lines, server_on="nas"):
+    backup_server(site, SERVER)
+    site.guest(139, SERVES, on=server_on)
+    site.guest(101, "mp0: /srv/media,mp=/media", *lines, on="tank")
+    site.replicate(101, 500)
+
+
+async def test_a_replica_serves_if_the_backup_server_waits_in_vain_itself(site):
+    old_replica_without_backup(site, server_on="local-lvm")
+    site.storages["inner"] = share("10.0.0.61")
+    site.guest(140, SERVES.replace("60", "61"), on="nas")
+    assert ways(await site.look(), 101)[1] == "rescue replica:500 nothing"
+
+
+async def test_a_replica_is_not_lost_with_a_backup_server_that_may_stay_down(site):
+    site.survey = evolve(site.survey, ceph_nodes=frozenset({"pve2", "pve3"}))
+    site.storages["pool"] = {"type": "rbd", "shared": 1, "content": "rootdir"}
+    old_replica_without_backup(site, server_on="pool")
+    site.back_up(139, "nas", 5)
+    assert ways(await site.look(), 101)[1] == "by_hand replica:500 nothing"
+
+
+async def test_a_guest_without_a_copy_takes_no_room_in_the_second_start(site):
+    old_replica_without_backup(site, "memory: 4000")
+    site.guest(102, "memory: 5000")
+    found = await site.look()
+    assert (ways(found, 101)[1], found.scenarios[1].fits) == ("rescue replica:500 nothing", True)
+
+
+async def test_the_second_start_finds_the_share_of_a_server_that_is_back(site):
+    old_replica_without_backup(site, "mp1: /mnt/data,mp=/data")
+    site.uses(*(Service(role=Role.STORAGE, host=SERVER, path="/mnt/data", node=it) for it in site.nodes))
+    for node in site.nodes.values():
+        node.program("findmnt", 'case "$*" in */mnt/data) echo cifs;; *) echo ext4;; esac')
+    [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
+    assert (guest.way, [one.key for one in guest.without]) == ("rescue", ["mp0"])
