@@ -18,7 +18,7 @@ from provd.domain.rescue.plan import GuestChoice, RescuePlan, RescueRequest
 from provd.forecast import obstacles
 from provd.forecast.assumption import Death
 from provd.forecast.causes import Causes
-from provd.forecast.guests import Ways
+from provd.forecast.guests import Ways, after_ha
 from provd.forecast.patience import Patience
 from provd.forecast.stops.effects import what_else_stops
 from provd.forecast.stops.own_facts import OwnFacts, read_own_facts
@@ -174,9 +174,10 @@ class Forecaster:
 def _second_start(facts: RescueFacts, plan: RescuePlan, later: RescueFacts) -> tuple[RescueFacts, RescuePlan]:
     """Plans the guests of `later` again, in the room that the other guests of `plan` leave."""
     again = {one.vmid: one for one in later.guests}
+    first = {one.vmid: one.guest for one in facts.guests}
     came = {
         one.vmid: GuestChoice(vmid=one.vmid, target=one.target, storages=one.storages)
-        for one in plan.guests
+        for one in (after_ha(it, first[it.vmid]) for it in plan.guests)
         if one.target and one.vmid not in again
     }
     guests = [again.get(one.vmid) or evolve(one, has_its_room=one.vmid in came) for one in facts.guests]

@@ -42,9 +42,7 @@ class Ways:
         for row in rows:
             moment = self.moment(Way.RESCUE)
             stored, guest = stranded[row.vmid].stored, stranded[row.vmid].guest
-            if row.target and guest.is_in_hands_of_ha and guest.replica and not guest.replica_lacks:
-                # HA starts the replica before anybody can restore a newer backup.
-                row = evolve(row, source=Source.REPLICA, target=guest.replica.node)
+            row = after_ha(row, guest)
             if row.target and row.after:
                 guest = (await moment.fate(stored, row.backup)).guest
                 if row.source is Source.BACKUP and better_replica(guest, [it.key for it in row.losses]):
@@ -111,6 +109,13 @@ class Ways:
             del self.known[new.vmid]
         self.known[new.vmid] = new
         return True
+
+
+def after_ha(row: PlannedGuest, guest: GuestRemains) -> PlannedGuest:
+    """HA starts the replica before anybody can restore a newer backup."""
+    if row.target and guest.is_in_hands_of_ha and guest.replica and not guest.replica_lacks:
+        return evolve(row, source=Source.REPLICA, target=guest.replica.node, storages={})
+    return row
 
 
 def _drawbacks(guest: GuestForecast) -> tuple[int, ...]:

@@ -39,7 +39,7 @@ class ScriptedCluster:
         }
         self.survey = evolve(SURVEY, cluster=cluster(3), guests=(), ha_services=(), replication=())
         self.configs, self.backups, self.jobs, self.commands, self.silent = {}, [], [], [], set()
-        self.settings = OLD
+        self.settings, self.replicas = OLD, {}
         for name, node in self.nodes.items():
             programs = {"hostname": f"echo {name}", "pvesh": PVESH, "perl": "exit 1", "zfs": ""}
             for program, body in (
@@ -86,10 +86,10 @@ class ScriptedCluster:
 
     def replicate(self, vmid, hours, disks=1):
         job = ReplicationJob(id=f"{vmid}-0", guest=vmid, source="pve3", target="pve2")
-        self.survey = evolve(self.survey, replication=(job,))
         name = f"__replicate_{vmid}-0_{NOW - hours * 3600}__"
-        lines = (f"echo tank/vm-{vmid}-disk-{one}@{name}" for one in range(disks))
-        self.nodes["pve2"].program("zfs", "; ".join(lines))
+        self.replicas[job] = "; ".join(f"echo tank/vm-{vmid}-disk-{one}@{name}" for one in range(disks))
+        self.survey = evolve(self.survey, replication=tuple(self.replicas))
+        self.nodes["pve2"].program("zfs", "; ".join(self.replicas.values()))
 
     async def look(self):
         self._publish()

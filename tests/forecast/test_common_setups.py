@@ -281,3 +281,13 @@ async def test_the_second_start_finds_the_share_of_a_server_that_is_back(site):
         node.program("findmnt", 'case "$*" in */mnt/data) echo cifs;; *) echo ext4;; esac')
     [guest] = (one for one in (await site.look()).scenarios[1].guests if one.vmid == 101)
     assert (guest.way, [one.key for one in guest.without]) == ("rescue", ["mp0"])
+
+
+async def test_the_second_start_counts_a_guest_of_ha_on_the_node_of_its_replica(site):
+    old_replica_without_backup(site, "memory: 4500")
+    site.guest(102, "memory: 5000", on="tank")
+    site.back_up(102, "local", 1, node="pve1")
+    site.replicate(102, 500)
+    site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:102", node="pve3", state="started"),))
+    found = await site.look()
+    assert (ways(found, 101)[1], found.scenarios[1].fits) == ("by_hand replica:500 nothing", False)
