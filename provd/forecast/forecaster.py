@@ -14,7 +14,7 @@ from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import ClusterFailed, NotFound, ProfileFailed, SshFailed
 from provd.domain.forecast.result import Failure, NodeForecast, Scenario, Way
 from provd.domain.hosts import Host
-from provd.domain.rescue.plan import GuestChoice, RescuePlan, RescueRequest
+from provd.domain.rescue.plan import GuestChoice, PlannedGuest, RescuePlan, RescueRequest
 from provd.forecast import obstacles
 from provd.forecast.assumption import Death
 from provd.forecast.causes import Causes
@@ -46,7 +46,7 @@ class _Plans:
 
     def of(self, facts: RescueFacts) -> RescuePlan:
         if self._last is None or self._last[0] != facts:
-            self._last = facts, decide(facts, _CONFIRMED)
+            self._last = facts, _first_start(facts)
         return self._last[1]
 
 
@@ -171,19 +171,28 @@ class Forecaster:
         )
 
 
+def _first_start(facts: RescueFacts) -> RescuePlan:
+    """HA takes its room beside the replica, also where the plan prefers a newer backup."""
+    plan, guests = decide(facts, _CONFIRMED), {one.vmid: one.guest for one in facts.guests}
+    by_ha = [row for one in plan.guests if (row := after_ha(one, guests[one.vmid])) is not one]
+    return plan if all(one in plan.guests for one in by_ha) else _around(facts, by_ha)
+
+
 def _second_start(facts: RescueFacts, plan: RescuePlan, later: RescueFacts) -> tuple[RescueFacts, RescuePlan]:
     """Plans the guests of `later` again, in the room that the other guests of `plan` leave."""
     again = {one.vmid: one for one in later.guests}
-    first = {one.vmid: one.guest for one in facts.guests}
-    came = {
-        one.vmid: GuestChoice(vmid=one.vmid, target=one.target, storages=one.storages)
-        for one in (after_ha(it, first[it.vmid]) for it in plan.guests)
-        if one.target and one.vmid not in again
-    }
-    guests = [again.get(one.vmid) or evolve(one, has_its_room=one.vmid in came) for one in facts.guests]
+    guests = [again.get(one.vmid, one) for one in facts.guests]
     facts = evolve(facts, guests=guests, offers=later.offers, present=facts.present | later.present)
-    rows = {one.vmid: one for one in decide(facts, evolve(_CONFIRMED, guests=tuple(came.values()))).guests}
+    came = [one for one in plan.guests if one.target and one.vmid not in again]
+    rows = {one.vmid: one for one in _around(facts, came).guests}
     return facts, evolve(plan, guests=tuple(rows[it.vmid] if it.vmid in again else it for it in plan.guests))
+
+
+def _around(facts: RescueFacts, rows: Sequence[PlannedGuest]) -> RescuePlan:
+    """The guests of `rows` keep their places."""
+    kept = {one.vmid: GuestChoice(vmid=one.vmid, target=one.target, storages=one.storages) for one in rows}
+    guests = [evolve(one, has_its_room=one.vmid in kept) for one in facts.guests]
+    return decide(evolve(facts, guests=guests), evolve(_CONFIRMED, guests=tuple(kept.values())))
 
 
 def _access(storage: StorageDefinition | None) -> StorageDefinition | None:

@@ -291,3 +291,13 @@ async def test_the_second_start_counts_a_guest_of_ha_on_the_node_of_its_replica(
     site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:102", node="pve3", state="started"),))
     found = await site.look()
     assert (ways(found, 101)[1], found.scenarios[1].fits) == ("by_hand replica:500 nothing", False)
+
+
+async def test_no_guest_is_promised_the_room_that_ha_takes_beside_a_replica(site):
+    for vmid, hours in ((101, 1), (102, 500)):
+        site.guest(vmid, "memory: 5000", on="tank")
+        site.replicate(vmid, hours)
+    site.back_up(102, "local", 1, node="pve1")
+    site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:102", node="pve3", state="started"),))
+    found = await site.look()
+    assert [ways(found, vmid)[1] for vmid in (101, 102)] == ["by_hand replica:1", "rescue replica:500"]

@@ -25,7 +25,7 @@ class Stranded:
     task: GuestTask | None = None
     was_off: bool = False
     has_its_room: bool = False
-    """The forecast assumes that an earlier rescue has placed it."""
+    """The forecast assumes that HA or an earlier rescue has placed it."""
 
     @property
     def vmid(self) -> int:
