@@ -23,12 +23,17 @@ def default_file(name: str) -> Path:
     return STDOUT if in_docker() and Path.cwd() == Path("/") else Path(name)
 
 
+def _saving_outside(command: Sequence[str], file: Path) -> str:
+    """Without `set -C`, a repeated command would empty the file, which may be the only recovery key."""
+    return f"(set -C; {EXEC} {shlex.join(command)} > {shlex.quote(file.name)})"
+
+
 def described(file: Path) -> str:
     if file == STDOUT:
         return "standard output"
     if not in_docker():
         return str(file)
-    fetch = f"{EXEC} cat {shlex.quote(str(file.absolute()))} > {shlex.quote(file.name)}"
+    fetch = _saving_outside(["cat", str(file.absolute())], file)
     return f"{file} in the container (to get it out: `{fetch}`)"
 
 
@@ -38,7 +43,7 @@ def cannot_write(file: Path, error: OSError, command: Sequence[str]) -> Failed:
         return Failed(f"Cannot write {file}: {error.strerror}")
     advice = "Choose another place" + (f" with {command[-1]}" if command[-1] in ("--output", "--to") else "")
     if in_docker():
-        line = f"{EXEC} provd {shlex.join(command)} - > {shlex.quote(file.name)}"
+        line = _saving_outside(["provd", *command, "-"], file)
         advice = f"To save it outside the container, run `{line}`"
     return Failed(f"Cannot write {file}: {error.strerror}. {advice}")
 

@@ -23,7 +23,7 @@ async def test_each_file_leaves_the_container_as_provd_advises(world, tmp_path):
     async def run(line, status=0):
         environ = {"PROVD_CONFIG": str(world.lab.configuration), "PYTHONPATH": str(CHECKOUT)}
         environ["RUNTIME_DIRECTORY"] = str(world.lab.directory / "run")
-        line = line if line.startswith("docker") else f"docker compose exec provd provd {line}"
+        line = line if "docker compose" in line else f"docker compose exec provd provd {line}"
         options = {"capture_stdout": True, "capture_stderr": True, "check": False, "cwd": tmp_path}
         with trio.fail_after(TIMEOUT):
             done = await trio.run_process(["sh", "-c", DOCKER + line], env=os.environ | environ, **options)
@@ -31,7 +31,8 @@ async def test_each_file_leaves_the_container_as_provd_advises(world, tmp_path):
         return done.stderr.decode()
 
     async def follow(message):
-        await run(re.search("`(docker .*?)`", message)[1])
+        await run(line := re.search("`([^`]*docker compose .*?)`", message)[1])
+        assert "exists" in await run(line, status=2), "a second run must not empty the file"
 
     await world.start()
     host = await world.register(world.machine())
