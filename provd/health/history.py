@@ -66,4 +66,6 @@ def _presence(reading: Reading) -> Presence | None:
         return Presence.ONLINE
     if reading.expected:
         return Presence.AWAY
+    if reading.contact is Contact.SILENT:
+        return Presence.SILENT
     return None if reading.contact in (Contact.UNKNOWN, Contact.UNLISTED) else Presence.OUTAGE

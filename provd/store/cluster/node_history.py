@@ -16,6 +16,8 @@ class Presence(StrEnum):
     ONLINE = "online"
     AWAY = "away"
     """An operation or a maintenance explains that it is off."""
+    SILENT = "silent"
+    """No node answers. They may all be off, or provd's own network may be down."""
     OUTAGE = "outage"
 
 

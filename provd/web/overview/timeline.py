@@ -75,8 +75,12 @@ class Timeline:
     """A lane is 30 of these long."""
 
     @property
+    def has_silence(self) -> bool:
+        return any(bar.presence is Presence.SILENT for lane in self.lanes for bar in lane.bars)
+
+    @property
     def latest(self) -> list[Mark]:
-        marks = (mark for lane in self.lanes for mark in lane.marks)
+        marks = dict.fromkeys(mark for lane in self.lanes for mark in lane.marks)
         return sorted(marks, key=lambda one: one.at, reverse=True)[:MOST_LISTED]
 
 
@@ -112,13 +116,18 @@ def _lane(
     said = [counted(count, noun) for noun, count in Counter(map(_noun, shown)).items()]
     if len(past) == MOST_OPERATIONS and past[0].started_at > start:
         said.append("earlier operations not shown")
-    outages = _outages(spans)
-    for one in outages:
-        lasts = one.until == spans[-1].until and node.reading.away_since is not None
-        text = "went offline" if lasts else f"offline for {duration((one.until - one.since).total_seconds())}"
-        marks.append(Mark(node.name, one.since, x(one.since), text))
-    watched = sum((min(one.until, at) - max(one.since, start) for one in spans), timedelta())
-    said.append(_availability(len(outages), watched, at - start) if spans else "not watched")
+    seen = [one for one in spans if one.presence is not Presence.SILENT]
+    outages, silences = _joined(seen, Presence.OUTAGE), _joined(spans, Presence.SILENT)
+    for found, among, who, begun, over in (
+        (outages, seen, node.name, "went offline", "offline"),
+        (silences, spans, "provd", "lost contact with the cluster", "no contact with the cluster"),
+    ):
+        for one in found:
+            lasts = one.until == among[-1].until and node.reading.away_since is not None
+            text = begun if lasts else f"{over} for {duration((one.until - one.since).total_seconds())}"
+            marks.append(Mark(who, one.since, x(one.since), text))
+    watched = sum((min(one.until, at) - max(one.since, start) for one in seen), timedelta())
+    said.append(_availability(len(outages), len(silences), watched, at - start) if spans else "not watched")
     bars = dict.fromkeys(_bar(one.presence, x(one.since), x(one.until)) for one in spans)
     # Outages are drawn last, so nothing covers them.
     drawn = sorted((one for one in bars if one.width), key=lambda one: list(Presence).index(one.presence))
@@ -126,11 +135,11 @@ def _lane(
 
 
 def _bar(presence: Presence, left: float, right: float) -> Bar:
-    width = max(round(right - left, 1), _NARROWEST if presence is Presence.OUTAGE else 0)
+    width = max(round(right - left, 1), _NARROWEST if presence in (Presence.OUTAGE, Presence.SILENT) else 0)
     return Bar(presence, min(left, round(100 - width, 1)), width)
 
 
-def _outages(spans: Sequence[Span]) -> list[Span]:
+def _joined(spans: Sequence[Span], presence: Presence) -> list[Span]:
     """A restart of provd does not make two of one."""
     joined: list[Span] = []
     for one in spans:
@@ -142,11 +151,14 @@ def _outages(spans: Sequence[Span]) -> list[Span]:
             joined[-1] = evolve(joined[-1], until=one.until)
         else:
             joined.append(one)
-    return [one for one in joined if one.presence is Presence.OUTAGE]
+    return [one for one in joined if one.presence is presence]
 
 
-def _availability(outages: int, watched: timedelta, whole: timedelta) -> str:
-    found = counted(outages, "outage") if outages else "no outage seen"
+def _availability(outages: int, silences: int, watched: timedelta, whole: timedelta) -> str:
+    said = [counted(outages, "outage")] if outages else []
+    if silences:
+        said.append(f"{counted(silences, 'time')} without contact")
+    found = ", ".join(said) or "no outage seen"
     if whole - watched < timedelta(hours=1) <= watched:
         return found
     hours = watched // timedelta(hours=1)

@@ -259,3 +259,19 @@ async def test_a_page_works_out_each_answer_once(parts, monkeypatch, path):
     monkeypatch.setattr(attention, "guided_checks", guided := Mock(wraps=attention.guided_checks))
     assert "3 with updates" in Page(await html(parts, path)).text
     assert (made.call_count, guided.call_count) == (1, path == "/")
+
+
+async def test_a_time_in_which_no_node_answered_is_no_outage(parts):
+    assert "its own network" not in await html(parts, "/")
+    earlier, at = NodeHistory(parts.store), now() - timedelta(days=27)
+    for contact in (Contact.ONLINE, Contact.SILENT, Contact.ONLINE):
+        at += timedelta(minutes=2)
+        dead = Reading(contact=Contact.OFFLINE if contact is Contact.ONLINE else contact)
+        earlier.note(dict.fromkeys(("pve1", "pve2"), Reading(contact=contact)) | {"pve3": dead}, at)
+    await earlier.save_if_due(at)
+    first, _, third = overview(parts).timeline.lanes
+    assert first.summary == "2 updates, 1 time without contact, watched for 21 days"
+    assert {one.presence for one in first.bars} == {"online", "silent"}
+    assert "1 outage" in third.summary
+    text = Page(await html(parts, "/")).text
+    assert text.count("provd: no contact with the cluster for 2 min") == text.count("its own network") == 1
