@@ -21,6 +21,7 @@ from provd.domain.errors import NotFound
 from provd.domain.health import Status
 from provd.domain.lifecycle import REBUILD_STATES, SETTLED, State
 from provd.domain.operations import kind_words
+from provd.domain.roles import Role
 from provd.domain.text.labels import check_words, state_words
 from provd.domain.text.wording import capitalized, counted, size
 from provd.store import activity
@@ -143,6 +144,11 @@ def menu_for(role: str) -> Mapping[str, str]:
     return {href: name for href, name in MENU.items() if role == "admin" or href not in FOR_ADMINS}
 
 
+def hidden_below(role: str) -> str:
+    """The attribute for a control that needs this role. It stays in the page, where scripts expect it."""
+    return "" if g.visitor.role.includes(Role(role)) else " hidden"
+
+
 def section_of(path: str) -> str:
     """The page of the navigation that `path` belongs to."""
     if path.startswith(("/hosts/", "/ops/")):
@@ -209,7 +215,7 @@ def environment() -> Environment:
         "place": place,
         "step": lambda state: f"step {REBUILD_STATES.index(state) + 1} of {len(REBUILD_STATES)}",
     }
-    made.globals |= {"rebuild_states": REBUILD_STATES}
+    made.globals |= {"rebuild_states": REBUILD_STATES, "hidden_below": hidden_below}
     return made
 
 

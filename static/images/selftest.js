@@ -13,7 +13,7 @@ function requestOf({ choice = "{}", keep_minutes: keep = 0, vlan, ...names }) {
 
 export function wireSelftest() {
   wireChecked("selftest", "/api/selftests", requestOf, ({ id }) => location.assign(`/ops/${id}`), "[name]");
-  if (location.hash === "#selftest") byId("open-selftest").click();
+  if (location.hash === "#selftest" && !byId("open-selftest").hidden) byId("open-selftest").click();
 }
 
 // A refresh can add such a form, so each is wired when it is sent.
