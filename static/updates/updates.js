@@ -1,6 +1,7 @@
 // The page Updates.
 
 import "../cluster/rollout.js";
+import "./repository.js";
 import "./schedule.js";
 import { wireClusterUpdates } from "../cluster/updates.js";
 import { byId } from "../common/view.js";

@@ -6,7 +6,7 @@ from browser.homelab import open_homelab
 from browser.pages import choose, open_page
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.kernels import install_kernel
-from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
+from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, lose_subscription, offer_updates, running_kernel
 from deploy.lab.machine.root_directory import write_file
 
 
@@ -73,4 +73,18 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         expect(page.locator("#unpin-checks")).to_contain_text("ends if kernel 6.17.13-1-pve works")
         expect(page.locator("#unpin-go")).to_be_enabled()
         screenshots.look(page, "host-unpin")
+
+        lab.call("POST", "/api/cluster/import", {})
+        lose_subscription(machine.root)
+        path, profile = f"/api/hosts/{host['id']}", {"ntp": ["ntp.lan"]}
+        options = lab.call("PATCH", path, {"options": {**host["options"], "profile": profile}})["options"]
+        lab.call("POST", "/api/cluster/updates")
+        open_page(page, "/updates")
+        page.get_by_role("button", name="Change repository…").click()
+        screenshots.look(page, "updates-repository")
+        page.locator("#repository-form [type=submit]").click()
+        expect(page.locator(f"#pending-{host['id']}")).to_be_visible()
+        expect(page.locator("#repository-dialog")).to_be_hidden()
+        profile["repositories"] = "no-subscription"
+        assert lab.call("GET", path)["options"] == {**options, "profile": profile}
         page.close()

@@ -17,6 +17,7 @@ from provd.domain.cluster.residents import follow
 from provd.domain.cluster.updates import Package, UpdateReport, Updates
 from provd.domain.forecast.result import Cause, NodeForecast, Origin, Reason
 from provd.domain.health import Contact, Reading
+from provd.domain.hosts import Host
 from provd.domain.lifecycle import Fact
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.domain.text.secrets import Secret
@@ -114,17 +115,31 @@ async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequ
     await parts.fleet.change(write)
 
 
-async def _fill(parts: Parts, nodes: int) -> None:
-    registered = [await register(parts, f"pve{number}", number) for number in range(1, nodes + 1)]
+async def add_nodes(parts: Parts, answers: Sequence[Updates | str | None], days_ago: int = 0) -> list[Host]:
+    """Connect a cluster with one imported node for each answer about updates. None: provd has not asked."""
+    registered = [await register(parts, f"pve{number}", number) for number in range(1, len(answers) + 1)]
 
     def write(change: Change) -> None:
         db, token = change.db, ApiToken("provd@pve!test", Secret("0" * 8))
         parts.cluster_access.plan(db, "homelab", None)
         parts.cluster_access.set_created(db, "127.0.0.1", ":".join(["AA"] * 32), token)
-        for host in registered:
+        for host, answer in zip(registered, answers, strict=True):
             change.fact(host.id, Fact.IMPORTED, "imported")
             hosts.set_address(db, host.id, ip_address("127.0.0.1"), "")
-            updates.put_report(db, host.id, UpdateReport(at=change.at, updates=PENDING))
+            if answer is not None:
+                report = UpdateReport(at=change.at - timedelta(days_ago), updates=answer)
+                updates.put_report(db, host.id, report)
+
+    await parts.fleet.change(write)
+    return registered
+
+
+async def _fill(parts: Parts, nodes: int) -> None:
+    registered = await add_nodes(parts, [PENDING] * nodes)
+
+    def write(change: Change) -> None:
+        db = change.db
+        for host in registered:
             since = change.at - timedelta(days=21, hours=1)
             node_history.put(db, [Span(host.hostname, since, change.at, Presence.ONLINE)])
         for days in (16, 9):

@@ -61,6 +61,8 @@ download() {{
 }}
 case " $* " in
     *" update "*)
+        free="$PROVD_ROOT/etc/apt/sources.list.d/provd-no-subscription.sources"
+        if [ "$free" -nt "$offer/failure" ] && grep -qs ' 401 ' "$offer/failure"; then rm "$offer/failure"; fi
         [ ! -e "$offer/failure" ] || {{ cat "$offer/failure" >&2; exit 100; }}
         [ ! -e "$repository" ] || [ -s "$offer/plan" ] || fetch
         exit;;
@@ -134,6 +136,7 @@ def _plan_line(change: Change) -> str:
 
 
 def lose_subscription(root: Path) -> None:
+    """Until provd switches the machine to the free repository."""
     write_file(
         root / OFFER / "failure",
         "E: Failed to fetch https://enterprise.proxmox.com/debian/pve/dists/trixie/InRelease"

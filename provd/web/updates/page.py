@@ -17,6 +17,7 @@ from provd.web.rendering import Pages
 from provd.web.updates.current_steps import current_steps
 from provd.web.updates.history import history_page
 from provd.web.updates.pending import guest_words, pending_of
+from provd.web.updates.repository import switches
 
 
 def blueprint(parts: Parts, pages: Pages) -> Blueprint:
@@ -41,6 +42,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             has_access=has_access,
             hosts=hosts,
             pending=pending,
+            switches={one.host.hostname: one for one in switches(parts, hosts, pending.unchecked)},
             guests={host_id: guest_words(plan) for host_id, plan in plans.items()},
             is_planning=len(plans) < len(wanted),
             renewal=renewal if rolls else None,

@@ -64,6 +64,8 @@ class Unchecked:
     advice: str
     label: str = ""
     href: str = ""
+    lacks_repository: bool = False
+    """The free repository would help."""
     names: tuple[str, ...] = ()
     evidence: tuple[str, ...] = ()
 
@@ -159,7 +161,9 @@ def _doubt(node: NodeReport, at: datetime) -> Unchecked | None:
         check = check_obstacle(node.name, last.updates)
         found = Unchecked(cause=OBSTACLES[last.obstacle], advice=check.advice, evidence=(check.message,))
         if last.obstacle in (Obstacle.SUBSCRIPTION, Obstacle.NO_REPOSITORY):
-            return evolve(found, label="How to change it", href="/manual/no-subscription")
+            return evolve(
+                found, label="How to change it", href="/manual/no-subscription", lacks_repository=True
+            )
         return found
     if (ended := node.ended_support) is not None:
         return Unchecked(cause="Support has ended", advice=ended.advice, evidence=(ended.message(node.name),))

@@ -1,4 +1,4 @@
-"""A cluster that exists only in provd's database, with pending and past updates."""
+"""Pending, running and past updates for a cluster of `web/stored_cluster.py`."""
 
 from datetime import timedelta
 
@@ -7,16 +7,15 @@ from attrs import evolve
 from provd.domain.cluster.kernels import Kernel
 from provd.domain.cluster.schedule import Opening, Run, RunResult
 from provd.domain.cluster.update_results import GuestResult, Interruption, UpdateResult
-from provd.domain.cluster.updates import Package, UpdateReport, Updates
+from provd.domain.cluster.updates import Package, Updates
 from provd.domain.errors import Reason
 from provd.domain.health import Contact, Reading
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.domain.steps import StepRow
 from provd.store import operations, steps
-from provd.store.cluster import members, node_readings, renewals, schedule, update_results, updates
+from provd.store.cluster import members, node_readings, renewals, schedule, update_results
 from provd.store.database import now
-from provd.system.keys import KeyPair
-from web.page_lab import register
+from web.stored_cluster import add_nodes
 
 OLD, NEW = "6.17.2-1-pve", "6.17.4-2-pve"
 PACKAGES = (
@@ -42,18 +41,13 @@ RESULT = UpdateResult(
 
 async def cluster_of(parts, *answers, days_ago=0, contact=Contact.ONLINE, strangers=()):
     """One node for each answer. None: provd has not asked it."""
-    access, at = parts.cluster_access, now()
-    access.from_files = evolve(access.from_files, key=KeyPair.generate("test"))
-    hosts = [await register(parts, f"pve{number}", number) for number in range(1, len(answers) + 1)]
+    hosts, at = await add_nodes(parts, answers, days_ago), now()
     names = [*(host.hostname for host in hosts), *strangers]
 
     def write(db):
         seen = members.RememberedMember(name="", address="127.0.0.1", fingerprint="", seen_at=at)
         members.remember(db, [evolve(seen, name=name) for name in names])
         node_readings.replace_all(db, dict.fromkeys(names, Reading(contact=contact, pools_at=at)))
-        for host, answer in zip(hosts, answers, strict=True):
-            if answer is not None:
-                updates.put_report(db, host.id, UpdateReport(at=at - timedelta(days_ago), updates=answer))
 
     await parts.store.write(write)
     return hosts

@@ -8,20 +8,20 @@ from attrs import evolve
 from trio.testing import wait_all_tasks_blocked
 
 from provd.absence.guest_plan import GuestPlan
-from provd.config.provisioning import load_config
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.placement import Placement, Way
 from provd.domain.cluster.update_results import GuestResult, Interruption
 from provd.domain.cluster.updates import Package
 from provd.domain.health import Contact
+from provd.domain.installation.profile import Profile
 from provd.domain.roles import Role
 from provd.preflight.restart_preview import KEEP_SECONDS, PLAN_SECONDS, RestartPreviews
 from provd.store.cluster import renewals
 from provd.web.http import auth
 from provd.web.updates import history
 from provd.web.updates.pending import guest_words
-from provd.wiring import open_parts
-from web.page_lab import EVIL, Page, config_in, get, html
+from web.page_lab import EVIL, Page, get, html
+from web.stored_cluster import open_cluster
 from web.updates.stored_updates import (
     CURRENT,
     NEW,
@@ -35,6 +35,12 @@ from web.updates.stored_updates import (
     running_update,
     skipped_window,
 )
+
+
+@pytest.fixture
+async def parts(tmp_path):
+    async with open_cluster(tmp_path, 0) as parts:
+        yield parts
 
 
 async def look(parts, path="/updates"):
@@ -87,6 +93,24 @@ async def test_no_pending_package_does_not_mean_up_to_date(parts, answer, more, 
     text = (await look(parts)).text
     assert words in text
     assert "up to date" not in text.lower()
+
+
+async def test_offers_the_free_repository_where_it_helps(parts):
+    without, broken = evolve(CURRENT, has_pve_repository=False), evolve(CURRENT, apt_errors=("broken",))
+    hosts = await cluster_of(parts, UNSUBSCRIBED, without, broken, OUTDATED)
+
+    async def offered(**profile):
+        options = evolve(hosts[0].options, profile=Profile(**profile))
+        await parts.host_registry.configure(hosts[0].id, options, "anna")
+        page = await look(parts)
+        return page.text, [host.hostname for host in hosts if f"repository-{host.id}" in page.all("id")]
+
+    text, names = await offered(packages=("htop",))
+    assert (text.count("Change repository…"), names) == (2, ["pve1", "pve2"])
+    assert "pve1 (also applies packages)" in text
+    text, names = await offered(subscription_key="pve2c-0123456789")
+    assert (text.count("Change repository…"), names) == (1, ["pve2"])
+    assert "How to change it" in text
 
 
 def test_each_guest_of_a_plan_is_named_once():
@@ -196,8 +220,7 @@ async def test_a_long_history_has_pages_and_links_to_older_lists(parts, monkeypa
 
 
 async def test_a_viewer_gets_no_button_that_changes_something(tmp_path):
-    config = load_config(config_in(tmp_path, auth="on"), {"STATE_DIRECTORY": str(tmp_path / "state")})
-    async with open_parts(config, {}) as parts:
+    async with open_cluster(tmp_path, 0, auth="on") as parts:
         token = await auth.create_token(parts.fleet, "me", by="a test", role=Role.VIEW)
 
         async def buttons():
@@ -205,7 +228,7 @@ async def test_a_viewer_gets_no_button_that_changes_something(tmp_path):
             main = (await response.get_data(as_text=True)).split("<main")[1].split("</main>")[0]
             return [text for tag, text in Page(main).texts if tag == "button"]
 
-        hosts = await cluster_of(parts, OUTDATED, PINNED)
+        hosts = await cluster_of(parts, OUTDATED, PINNED, UNSUBSCRIBED)
         assert await buttons() == []
         await running_update(parts, hosts)
         assert await buttons() == ["Filter"]
