@@ -92,7 +92,7 @@ async def test_the_search_leads_to_the_page_that_explains_it(parts, query, expec
     assert printed.partition("\n")[0].endswith(f"(provd manual {expected})")
 
 
-@pytest.mark.parametrize(("asked", "written"), [("wipe ssd", "Erase disks"), ("cannot sign in", "log in")])
+@pytest.mark.parametrize(("asked", "written"), [("frozen update", "stuck"), ("cannot sign in", "log in")])
 def test_the_search_knows_other_words_for_the_same_thing(asked, written):
     assert written in search(asked)[0].section.title
 
