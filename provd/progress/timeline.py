@@ -77,7 +77,7 @@ MILESTONES: Mapping[State, Milestone] = {
     State.FIRST_BOOT: Milestone(
         title="First boot",
         next=State.JOINING,
-        expected="provd to log in over SSH and start the join",
+        expected="provd to set it up over SSH and start the join",
         check="Check that provd can reach the host's SSH port.",
         left=("The new system of {host} is running.",),
     ),
