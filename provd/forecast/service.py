@@ -3,7 +3,7 @@
 A round always covers all nodes. Otherwise a guest that has migrated would be in two results, or in none.
 """
 
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from datetime import timedelta
 from functools import partial
 
@@ -77,10 +77,7 @@ class Forecasts:
         """The last result for each node, with the marks. It asks no other machine."""
         last, nodes, marks = self.fleet.store.read_cached(forecasts.everyone), self._nodes(), self.marks()
         found = (last.get(name) or NodeForecast(node=name, at=now()) for name in sorted({*last, *nodes}))
-        return [
-            evolve(with_marks(one, marks), problem=self._why_stale(one, nodes.get(one.node.lower())))
-            for one in found
-        ]
+        return [evolve(with_marks(one, marks), problem=self._why_stale(one, nodes)) for one in found]
 
     def marks(self) -> Sequence[Mark]:
         return self.fleet.store.read_cached(forecasts.record).marks
@@ -133,13 +130,18 @@ class Forecasts:
             return "provd was given no SSH key"
         return node_excuse(self.fleet.store, node.name)
 
-    def _why_stale(self, last: NodeForecast, node: NodeReport | None) -> str:
+    def _why_stale(self, last: NodeForecast, nodes: Mapping[str, NodeReport]) -> str:
+        node = nodes.get(last.node.lower())
         if problem := (self._obstacle(node) if node else "it is not in the cluster") or last.problem:
             return problem
         if not last.scenarios:
             return NOT_YET
         if abs(now() - last.at) > CURRENT_FOR:
             return f"the last result is of {last.at:%Y-%m-%d}"
+        # The result has counted on the votes, the room and the replicas of the other nodes.
+        offline = (one for one in nodes.values() if one.health.status is Status.OFFLINE)
+        if gone := [one.name for one in offline if (one.reading.away_since or last.at) > last.at]:
+            return f"{listed(gone)} went offline after the last check"
         read, name = self.fleet.store.read_cached, last.node.lower()
         before, seen = (
             read(forecasts.record).homes,

@@ -23,7 +23,10 @@ NOT_YET = "it has not looked yet"
 NO_HOST = "it is no host of provd until you run `provd cluster import`"
 AWAY = "it is not online"
 
-_CHECK_AGAIN = "Run `provd recovery check`. If that fails again, `provd cluster check` shows why."
+_CHECK_AGAIN = (
+    "Check again, in the dashboard or with `provd recovery check`. "
+    "If that fails, `provd cluster check` shows why."
+)
 _OF_PROBLEM = {
     NO_HOST: ("Run `provd cluster import`, and then `provd recovery check`.", "/cluster"),
     AWAY: ("Start the node, and check again. If it is dead, `provd status` names the way back.", "/"),

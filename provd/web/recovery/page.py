@@ -6,6 +6,8 @@ from hashlib import blake2b
 from quart import Blueprint, Response
 
 from provd.domain.forecast.gaps import NOT_YET, gaps_of
+from provd.domain.forecast.words import at_risk
+from provd.domain.health import Status
 from provd.store import hosts
 from provd.store.database import now
 from provd.web.daemon_parts import Parts
@@ -22,10 +24,15 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
     async def recovery_page() -> Response:
         page = pages.open("recovery/recovery.html")
         forecasts, recovered = parts.forecasts.current(), parts.recovery.copies.state.recovered_at
-        gaps = gaps_of(forecasts)
+        reports = parts.node_watch.reports()
+        offline = {name for name, one in reports.items() if one.health.status is Status.OFFLINE}
+        # It is too late to prepare for the death of these nodes.
+        gaps = [it for it in gaps_of(forecasts) if it.name == "unchecked" or not offline.issuperset(it.nodes)]
         nodes = node_rows(forecasts, gaps)
         return page.draw(
             nodes=nodes,
+            offline=sorted(offline),
+            with_gaps=len(at_risk(forecasts)),
             stakes=stakes(nodes),
             # An anchor stays the same when other gaps close, so that open folds stay with their gap.
             gaps={one: _anchor(one.name, one.subject, one.message, one.advice, *one.nodes) for one in gaps},

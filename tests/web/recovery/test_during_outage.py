@@ -1,0 +1,46 @@
+"""The page Recovery while a node is dead."""
+
+import pytest
+from attrs import evolve
+
+from provd.store.cluster import forecasts
+from provd.store.database import now
+from web.page_lab import Page, html
+from web.stored_cluster import open_cluster, see
+
+
+@pytest.fixture
+async def parts(tmp_path):
+    async with open_cluster(tmp_path, 3) as parts:
+        await see(parts, dead=["pve3"])
+        yield parts
+
+
+async def recovery(parts):
+    return Page(await html(parts, "/recovery"))
+
+
+async def test_it_leads_to_the_rescue_and_asks_for_no_backup_of_the_dead(parts):
+    page = await recovery(parts)
+    assert "Get the guests running" in await html(parts, page.by_id("offline-pve3")["href"])
+    assert "Run now" not in page.text
+    await see(parts)
+    page = await recovery(parts)
+    assert "Run now" in page.text
+    assert "offline-pve3" not in page.all("id")
+
+
+async def test_results_that_counted_on_the_dead_node_are_stale_until_the_next_check(parts):
+    page = await recovery(parts)
+    assert "none" not in page.all("data-risk")
+    assert "for pve1, pve2: pve3 went offline after the last check" in page.text
+    again = [evolve(one, at=now()) for one in parts.store.read(forecasts.everyone).values()]
+    await parts.store.write(lambda db: forecasts.replace_all(db, again))
+    assert [one.node for one in parts.forecasts.current() if one.problem] == ["pve3"]
+
+
+async def test_the_page_counts_like_the_navigation(parts):
+    await see(parts, dead=["pve2"])
+    text = (await recovery(parts)).text
+    assert "Recovery 1 at risk" in text
+    assert "1 of 3 nodes is at risk." in text
