@@ -291,6 +291,8 @@ class OperationOptions:
     """The seed of the SSH key that this system accepts already."""
     only: frozenset[str] | None = None
     """A repair leaves all other unfinished steps alone."""
+    only_repository: bool = False
+    """Of its profile, only the free repository is applied."""
     guest_orders: GuestOrders | None = None
     stay_behind: tuple[GuestProgress, ...] = ()
     """The guests that a rescue cannot bring up, although the owner has not left them out."""

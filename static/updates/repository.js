@@ -12,7 +12,7 @@ async function change(id) {
   const { options } = await get(`/api/hosts/${id}`);
   const profile = { ...options.profile, repositories: "no-subscription" };
   await call("PATCH", `/api/hosts/${id}`, { options: { ...options, profile } });
-  let operation = await post(`/api/hosts/${id}/apply-profile`, {});
+  let operation = await post(`/api/hosts/${id}/apply-profile?only_repository=true`, {});
   while (operation.active && !operation.paused) {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     operation = await get(`/api/operations/${operation.id}`);
@@ -20,14 +20,13 @@ async function change(id) {
   return operation;
 }
 
-// A profile can also change the network, so the nodes take turns, and the first problem stops the rest.
+// The first problem stops the rest.
 wireForm("repository-form", async (fields) => {
   const ids = selected(fields, "host-");
   if (!ids.length) throw new Problem(0, "Select at least one node.");
   for (const id of ids) {
     const operation = await change(id);
-    const { profile } = await get(`/api/operations/${operation.id}/progress`);
-    if ([operation, ...profile].some(({ outcome }) => outcome !== "done")) return location.assign(`/ops/${operation.id}`);
+    if (operation.outcome !== "done") return location.assign(`/ops/${operation.id}`);
   }
   await post("/api/cluster/updates", {});
   byId("repository-dialog")?.close();

@@ -79,6 +79,16 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         path, profile = f"/api/hosts/{host['id']}", {"ntp": ["ntp.lan"]}
         options = lab.call("PATCH", path, {"options": {**host["options"], "profile": profile}})["options"]
         lab.call("POST", "/api/cluster/updates")
+        lab.call("POST", f"{path}/apply-profile?only_repository=true", expect=409)
+        sources = machine.root / "etc/apt/sources.list.d"
+        aside = sources.rename(sources.with_name("aside"))
+        sources.mkdir()
+        open_page(page, "/updates")
+        page.get_by_role("button", name="Change repository…").click()
+        page.locator("#repository-form [type=submit]").click()
+        expect(page.locator(".failure")).to_contain_text("add No-Subscription")
+        assert lab.call("GET", path)["state"] == "ready"
+        aside.replace(sources)
         open_page(page, "/updates")
         page.get_by_role("button", name="Change repository…").click()
         screenshots.look(page, "updates-repository")
@@ -87,4 +97,7 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         expect(page.locator("#repository-dialog")).to_be_hidden()
         profile["repositories"] = "no-subscription"
         assert lab.call("GET", path)["options"] == {**options, "profile": profile}
+        [last] = lab.call("GET", "/api/operations?limit=1")["operations"]
+        applied = lab.call("GET", f"/api/operations/{last['id']}/progress")["profile"]
+        assert [one["title"] for one in applied] == ["package repositories"]
         page.close()

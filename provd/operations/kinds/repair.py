@@ -6,6 +6,7 @@ from provd.cluster.access import ClusterAccess
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict
 from provd.domain.hosts import Host
+from provd.domain.installation.profile import Repositories
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, OperationOptions
 from provd.operations.guest_tasks.unfinished import SETTLE_RESCUE
@@ -89,6 +90,11 @@ def _start_profile(
         raise Conflict(f"{host.hostname} is {host.state}. A profile can only be applied to a ready host")
     if not services.access.can_log_in(host):
         raise Conflict(NEEDS_KEY)
+    if (
+        options.only_repository
+        and services.profiles.of(host).repositories is not Repositories.NO_SUBSCRIPTION
+    ):
+        raise Conflict(f"first set `repositories: no-subscription` in the profile of {host.hostname}")
 
 
 def _start_repair(
@@ -109,8 +115,14 @@ def _if_owed(step: Step) -> Step:
     return evolve(step, when=lambda it: any(one.name in it.owed for one in causes))
 
 
+def _if_whole(step: Step) -> Step:
+    return evolve(step, when=lambda it: step.when(it) and not it.options.only_repository)
+
+
+_APPLY = (set_up.LOG_IN, set_up.FREE_REPOSITORY, *map(_if_whole, (*SET_UP, set_up.CHECK_RESTART)))
+
 PROFILE = Definition(
-    phases=[Phase(State.READY, "Apply the profile", [set_up.LOG_IN, *SET_UP, set_up.CHECK_RESTART])],
+    phases=[Phase(State.READY, "Apply the profile", _APPLY)],
     on_start=_start_profile,
 )
 

@@ -8,7 +8,7 @@ from attrs import evolve
 from provd.cluster.replace.remains import output_of
 from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
-from provd.domain.errors import ClusterFailed, DeadlinePassed, ProfileFailed
+from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, ProfileFailed
 from provd.domain.installation.restore import Restore
 from provd.domain.lifecycle import State
 from provd.installer import first_boot
@@ -99,6 +99,15 @@ async def _profile(state: State, context: Context) -> str:
     return await take_steps(context, context.run, [step for step in steps if step.state is state])
 
 
+async def _free_repository(context: Context) -> str:
+    """A failure ends the operation, because no repair would repeat this step."""
+    step = profile_steps.free_repository_step()
+    try:
+        return await take_steps(context, context.run, [step])
+    except Incomplete as exc:
+        raise ProfileFailed(f"{str(exc).rstrip('.')}. {step.advice}") from exc
+
+
 async def _secure_cards(context: Context) -> None:
     if taken_back := await keep_cards(context.run):
         await context.report(Event.PROFILE_FAILED, taken_back, Level.WARNING)
@@ -146,6 +155,12 @@ FINISH_PROFILE = Step(
     name="finish_profile",
     title="Finish the profile",
     do=partial(_profile, State.JOINING),
+)
+FREE_REPOSITORY = Step(
+    name="free_repository",
+    title="Change only its repository",
+    do=_free_repository,
+    when=lambda it: it.options.only_repository,
 )
 RESTART = Step(name="restart", title="Restart if a package or setting needs it", do=_restart)
 CHECK_RESTART = Step(name="check_restart", title="Check whether it needs a restart", do=_check_restart)

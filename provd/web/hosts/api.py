@@ -10,7 +10,7 @@ from quart import Blueprint, Response, g
 
 from provd.domain.errors import Conflict, Invalid
 from provd.domain.hosts import HostId, HostOptions, Mac
-from provd.domain.operations import Kind, Operation
+from provd.domain.operations import Kind, Operation, OperationOptions
 from provd.operations.rebuild import RebuildRequest, options_of
 from provd.operations.registration import HostDefinition
 from provd.preflight.preflight import BlockedByChecks
@@ -248,9 +248,14 @@ def blueprint(parts: Parts) -> Blueprint:
 
     @api.post("/hosts/<id:host_id>/apply-profile")
     @endpoint
-    async def apply_profile(host_id: HostId) -> Accepted[OperationView]:
+    async def apply_profile(
+        host_id: HostId,
+        *,
+        only_repository: Annotated[bool, "Apply only `repositories: no-subscription`."] = False,
+    ) -> Accepted[OperationView]:
         """Apply the profile of a running cluster node again. Changes only what differs."""
-        return _started(await parts.operations.start(host_id, Kind.PROFILE, g.actor))
+        options = OperationOptions(only_repository=only_repository)
+        return _started(await parts.operations.start(host_id, Kind.PROFILE, g.actor, options))
 
     @api.post("/hosts/<id:host_id>/repair")
     @endpoint

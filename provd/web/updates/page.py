@@ -42,7 +42,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             has_access=has_access,
             hosts=hosts,
             pending=pending,
-            switches={one.host.hostname: one for one in switches(parts, hosts, pending.unchecked)},
+            switches={one.hostname: one.id for one in switches(parts, hosts, pending.unchecked)},
             guests={host_id: guest_words(plan) for host_id, plan in plans.items()},
             is_planning=len(plans) < len(wanted),
             renewal=renewal if rolls else None,

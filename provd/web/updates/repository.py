@@ -2,25 +2,15 @@
 
 from collections.abc import Iterator, Sequence
 
-from attrs import asdict, frozen
-
 from provd.domain.hosts import Host
 from provd.web.daemon_parts import Parts
 from provd.web.updates.pending import Unchecked
 
 
-@frozen
-class Switch:
-    host: Host
-    others: Sequence[str]
-    """The other keys of its profile, which are applied with it."""
-
-
-def switches(parts: Parts, hosts: Sequence[Host], unchecked: Sequence[Unchecked]) -> Iterator[Switch]:
+def switches(parts: Parts, hosts: Sequence[Host], unchecked: Sequence[Unchecked]) -> Iterator[Host]:
     """A profile with a subscription key cannot have the free repository."""
     names = {name for one in unchecked if one.lacks_repository for name in one.names}
     for host in (one for one in hosts if one.hostname in names):
         profile = parts.old_system.profiles.of(host)
         if parts.cluster_access.can_log_in(host) and not profile.subscription_key:
-            values = asdict(profile, recurse=False)
-            yield Switch(host, [key for key in values if values[key] and key != "repositories"])
+            yield host

@@ -349,7 +349,10 @@ class Profile(Repair):
         """It has none of these steps."""
 
     async def start(self):
-        await self.post("apply-profile")
+        if only := (self.faults / "free_repository").exists():
+            options = (await self.host())["options"] | {"profile": {"repositories": "no-subscription"}}
+            await self.world.call("PATCH", HOST, {"options": options})
+        await self.post("apply-profile" + "?only_repository=true" * only)
 
 
 class Update(Rebuild):

@@ -107,7 +107,6 @@ async def test_offers_the_free_repository_where_it_helps(parts):
 
     text, names = await offered(packages=("htop",))
     assert (text.count("Change repository…"), names) == (2, ["pve1", "pve2"])
-    assert "pve1 (also applies packages)" in text
     text, names = await offered(subscription_key="pve2c-0123456789")
     assert (text.count("Change repository…"), names) == (1, ["pve2"])
     assert "How to change it" in text
