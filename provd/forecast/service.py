@@ -12,7 +12,7 @@ from attrs import define, evolve, field
 
 from provd.domain.duties import Duty
 from provd.domain.errors import Conflict, OutsideFailed, StoreError
-from provd.domain.forecast.gaps import AWAY, NO_HOST, NOT_YET
+from provd.domain.forecast.gaps import AWAY, NO_HOST, NOT_YET, Gap, gaps_of
 from provd.domain.forecast.marks import Mark, guests_in, with_marks
 from provd.domain.forecast.result import Effect, NodeForecast, Severity
 from provd.domain.health import Contact, Status
@@ -79,6 +79,15 @@ class Forecasts:
         found = (last.get(name) or NodeForecast(node=name, at=now()) for name in sorted({*last, *nodes}))
         return [evolve(with_marks(one, marks), problem=self._why_stale(one, nodes)) for one in found]
 
+    def gaps(self, current: Sequence[NodeForecast]) -> list[Gap]:
+        """Without those of a system that is dead or gone, because it is too late to close them."""
+        nodes = self.watch.reports()
+        past = {name for name, one in nodes.items() if one.health.status is Status.OFFLINE}
+        for one in current:
+            if (node := nodes.get(one.node.lower())) and node.host and _predates(one, node.host):
+                past.add(one.node)
+        return [one for one in gaps_of(current) if one.name == "unchecked" or not past.issuperset(one.nodes)]
+
     def marks(self) -> Sequence[Mark]:
         return self.fleet.store.read_cached(forecasts.record).marks
 
@@ -138,6 +147,8 @@ class Forecasts:
             return NOT_YET
         if abs(now() - last.at) > CURRENT_FOR:
             return f"the last result is of {last.at:%Y-%m-%d}"
+        if node and node.host and _predates(last, node.host):
+            return f"its state changed to {node.host.state} after the last check"
         # The result has counted on the votes, the room and the replicas of the other nodes.
         offline = (one for one in nodes.values() if one.health.status is Status.OFFLINE)
         if gone := [one.name for one in offline if (one.reading.away_since or last.at) > last.at]:
@@ -215,6 +226,11 @@ class Forecasts:
                 for host in hosts:
                     await self.snapshots.catch_up(host)
         return hosts
+
+
+def _predates(forecast: NodeForecast, host: Host) -> bool:
+    """A rebuild and a replacement change the state of a host. An update does not."""
+    return host.registered_at < forecast.at < host.state_since <= now()
 
 
 def _without_servers(forecast: NodeForecast, why: str) -> NodeForecast:

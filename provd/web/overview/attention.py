@@ -8,7 +8,7 @@ from attrs import frozen
 from provd.domain.checks import Result
 from provd.domain.forecast.gaps import Gap
 from provd.domain.forecast.result import Severity
-from provd.domain.health import Contact, Status
+from provd.domain.health import Contact
 from provd.domain.text.wording import counted, listed
 from provd.health.concerns import CHECK_CLUSTER, Concern
 from provd.health.nodes import NodeReport
@@ -52,9 +52,8 @@ def rows_of(
     faults: Iterable[Row],
 ) -> list[Row]:
     """`trouble` is the worst result of the last check of the cluster."""
-    dead = {name for name, one in nodes.items() if one.health.status is Status.OFFLINE}
     open_gaps = (one for one in gaps if one.severity is not Severity.NOTE and one.name != "unchecked")
-    worst = list(enumerate(one for one in open_gaps if not dead.issuperset(one.nodes)))[:MOST_GAPS]
+    worst = list(enumerate(open_gaps))[:MOST_GAPS]
     # Gaps can last for years. Only one comes first, so that they do not fold a new fault away.
     first = [(place, one) for place, one in worst[:1] if one.severity is Severity.LOSS]
     found = [_of_gap(*one) for one in first]

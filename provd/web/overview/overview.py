@@ -59,7 +59,9 @@ def overview_of(parts: Parts, nodes: Mapping[str, NodeReport], concerns: Sequenc
         failed={one.vmid for one in services if one.state == "error"},
         at=at,
     )
-    rows = rows_of(concerns, gaps, nodes, guests, monitor.trouble, own_faults(parts))
+    rows = rows_of(
+        concerns, parts.forecasts.gaps(forecasts), nodes, guests, monitor.trouble, own_faults(parts)
+    )
     created = parts.cluster_access.created
     is_checking = monitor.can_check and not (nodes and watch.history.is_watching(at))
     if created is not None and not created.exists:

@@ -5,7 +5,7 @@ from hashlib import blake2b
 
 from quart import Blueprint, Response
 
-from provd.domain.forecast.gaps import NOT_YET, gaps_of
+from provd.domain.forecast.gaps import NOT_YET
 from provd.domain.forecast.words import at_risk
 from provd.domain.health import Status
 from provd.store import hosts
@@ -26,8 +26,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         forecasts, recovered = parts.forecasts.current(), parts.recovery.copies.state.recovered_at
         reports = parts.node_watch.reports()
         offline = {name for name, one in reports.items() if one.health.status is Status.OFFLINE}
-        # It is too late to prepare for the death of these nodes.
-        gaps = [it for it in gaps_of(forecasts) if it.name == "unchecked" or not offline.issuperset(it.nodes)]
+        gaps = parts.forecasts.gaps(forecasts)
         nodes = node_rows(forecasts, gaps)
         return page.draw(
             nodes=nodes,

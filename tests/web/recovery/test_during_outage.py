@@ -1,10 +1,14 @@
 """The page Recovery while a node is dead."""
 
+from datetime import timedelta
+
 import pytest
 from attrs import evolve
 
+from provd.domain.lifecycle import State
+from provd.store import hosts
 from provd.store.cluster import forecasts
-from provd.store.database import now
+from provd.store.database import now, timestamp
 from web.page_lab import Page, html
 from web.stored_cluster import open_cluster, see
 
@@ -44,3 +48,21 @@ async def test_the_page_counts_like_the_navigation(parts):
     text = (await recovery(parts)).text
     assert "Recovery 1 at risk" in text
     assert "1 of 3 nodes is at risk." in text
+
+
+@pytest.mark.parametrize("state", [State.JOINING, State.READY])
+@pytest.mark.parametrize(("minutes", "is_current"), [(30, False), (10, True)])
+async def test_a_result_from_before_a_new_system_asks_for_no_backup(parts, state, minutes, is_current):
+    def write(db):
+        db.execute(
+            "UPDATE hosts SET registered_at = ?1, state_since = ?1", (timestamp(now() - timedelta(1)),)
+        )
+        hosts.set_state(db, 3, state, now() - timedelta(minutes=20))
+        at = now() - timedelta(minutes=minutes)
+        forecasts.replace_all(db, [evolve(one, at=at) for one in forecasts.everyone(db).values()])
+
+    await parts.store.write(write)
+    await see(parts)
+    assert [not one.problem for one in parts.forecasts.current()] == [True, True, is_current]
+    assert ("See the fix" in await html(parts, "/")) is is_current
+    assert ("Run now" in (await recovery(parts)).text) is is_current
