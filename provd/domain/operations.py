@@ -142,7 +142,7 @@ TRAITS: Mapping[Kind, Traits] = {
         again_label="Remove again",
     ),
     Kind.PROFILE: Traits(
-        done="The profile of {host} was applied",
+        done="The profile change of {host} is done",
         running="The host works as before.",
         stopped="{host} works as before. Settings that were already applied stay.",
         again="profile",

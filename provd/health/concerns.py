@@ -110,9 +110,11 @@ def way_back(host: Host | None, reading: Reading, *, was_rescued: bool = False) 
         advice = "If no machine will take its place, remove the host instead, with its saved settings."
     elif contact is not Contact.OFFLINE or not any(one.is_down for one in reading.guests):
         advice = f"Start {host.hostname}, or replace it if it is dead."
+        if was_rescued and contact is Contact.OFFLINE:
+            advice = f"The rescue is done. Fix or replace {host.hostname}."
     elif was_rescued:
         why = f"`provd host rescue {host.hostname} --dry-run` shows what the remaining guests need."
-        advice = f"{why} Keep the disks of {host.hostname}. Start it, or replace it if it is dead."
+        advice = f"{why} Keep the disks of {host.hostname} when you fix or replace it."
         # Those disks may have the only copy of a guest, so the button does not open the dialog that erases.
         return on_page(host, "Bring the node back", "replace", "#outage", advice)
     else:

@@ -78,3 +78,10 @@ def test_lost_quorum_leads_to_a_rescue_only_if_that_can_lower_the_votes():
     assert commands(survivor, dead)["quorum"] == "provd host rescue pve2"
     assert commands(survivor, dead, other)["quorum"] == "provd cluster check"
     assert commands(unvoted, dead)["quorum"] == "provd cluster check"
+
+
+@pytest.mark.parametrize("guests", [(), BEFORE])
+def test_nobody_is_told_to_start_a_node_after_promising_that_it_stays_off(guests):
+    dead = report("pve2", contact=Contact.OFFLINE, guests=guests)
+    assert "Start" in next(of_nodes([dead])).remedy
+    assert "Start" not in next(of_nodes([evolve(dead, was_rescued=True)])).remedy

@@ -86,3 +86,8 @@ def test_a_guest_is_not_given_up_while_the_server_of_its_disks_sits_out():
     assert "cannot bring back: 100" in guest_checks.guests(dead_server).message
     moved = evolve(dead_server, sitters={201: Sitter(vmid=201, kind="lxc", backup="usb:backup/one")})
     assert "once provd has found their disks: 100" in guest_checks.guests(moved).message
+
+
+def test_a_rescued_guest_is_not_said_to_have_needed_no_restore():
+    guests = [guest(101, Place.PRESENT, has_moved=True), guest(103)]
+    assert guest_checks.guests(facts(guests)).message.endswith("Already on another node: 101. Lost: 103.")

@@ -35,7 +35,7 @@ class Interruption(StrEnum):
 _HAPPENED = {
     Interruption.NOT_BACK: "was not back at the end",
     Interruption.OFF: "was off",
-    Interruption.RESTARTED: "restarted to migrate",
+    Interruption.RESTARTED: "was restarted to migrate",
     Interruption.UNKNOWN: "may have been interrupted",
     Interruption.MIGRATED: "migrated live",
 }
@@ -219,7 +219,10 @@ class UpdateRun:
 
     def _facts(self) -> Iterator[str]:
         if nodes := {one.operation.hostname for one in self.attempts}:
-            who = counted(nodes, "node") if len(nodes) > 1 else nodes.pop()
+            if self.ended_at is None and self.not_reached:
+                who = f"{len(nodes)} of {len(nodes) + len(self.not_reached)} nodes"
+            else:
+                who = counted(nodes, "node") if len(nodes) > 1 else nodes.pop()
             yield who if self.kind is Kind.UPDATE else f"{self.kind} of {who}"
             if self.ended_at is not None:
                 seconds = max(0.0, (self.ended_at - self.started_at).total_seconds())

@@ -86,7 +86,7 @@ def summary(scenarios: Sequence[Scenario]) -> str:
     """`1 guest is lost, 2 guests lose data`. Each guest counts with its worst outcome."""
     outcomes = list(worst_outcomes(scenarios).values())
     if len(outcomes) > 1 and set(outcomes) == {Outcome.COMES_BACK}:
-        return f"all {len(outcomes)} guests come back"
+        return "both guests come back" if len(outcomes) == 2 else f"all {len(outcomes)} guests come back"
     named = [one for one in Outcome if one in outcomes and one not in _FINE] or _FINE
     counts = ((one, outcomes.count(one)) for one in named)
     found = [f"{counted(count, 'guest')} {_OUTCOMES[one][count > 1]}" for one, count in counts if count]

@@ -93,6 +93,8 @@ def _left_on_system_disk(facts: ReplacementFacts) -> str:
 
 
 def _outlook(plan: GuestOutlook, found: GuestFate) -> str:
+    if found.fate in (Fate.RECOVERED, Fate.MOVED):
+        return "Already on another node"
     if found.fate in _INTACT:
         return "Without a restore"
     if plan.final_backup(found):

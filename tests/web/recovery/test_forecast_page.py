@@ -9,6 +9,7 @@ from attrs import evolve
 from provd.config.provisioning import load_config
 from provd.domain.forecast.gaps import gaps_of
 from provd.domain.forecast.result import Cause, NodeForecast, Origin, Reason
+from provd.domain.forecast.words import summary
 from provd.domain.roles import Role
 from provd.forecast.service import Forecasts
 from provd.web.http import auth
@@ -154,3 +155,9 @@ async def test_many_safe_nodes_share_one_row(show):
     rows = [one["id"] for _, one in page.elements if one.get("class") == "case"]
     assert (rows[:2], rows[-1], len(rows)) == (["node-pve3", "other-nodes"], "provd", 32)
     assert "29 other nodes are not at risk" in page.text
+
+
+@pytest.mark.parametrize(("count", "who"), [(2, "both"), (3, "all 3")])
+def test_the_summary_counts_the_guests_that_come_back(count, who):
+    found = node("pve1", *(guest(100 + it, "web", Origin.SHARED) for it in range(count)))
+    assert summary(found.scenarios) == f"{who} guests come back"

@@ -164,6 +164,7 @@ async def test_a_rollout_shows_the_step_of_each_node(parts, path):
     await running_update(parts, await cluster_of(parts, OUTDATED, OUTDATED))
     page = await look(parts, path)
     assert "pve1 Migrate the guests pve2 waiting" in page.text
+    assert "1 of 2 nodes, running" in (await look(parts)).text
     assert page.all("data-renewal") == ["POST /pause", "DELETE ", "DELETE /hosts/2"]
     assert not {"pending-1", "open-update"} & set(page.all("id"))
     await parts.store.write(lambda db: renewals.pause(db, "anna paused it"))
