@@ -3,6 +3,7 @@
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
+from browser.live import compare, open_tab
 from browser.pages import choose, open_page
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.kernels import install_kernel
@@ -22,6 +23,7 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         lab.call("POST", "/api/cluster")
         page = visit(lab)
         open_page(page, "/updates")
+        tabs = [open_tab(page, path) for path in ("/", f"/hosts/{host['id']}")]
         page.get_by_role("button", name="Check for updates").click()
         expect(page.locator("#updates")).to_contain_text("<b>tool")
         expect(page.locator("[data-part=guests]")).to_have_text("Guests: guest100 restarts")
@@ -42,6 +44,7 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         page.get_by_role("link", name="See what it changed").click()
         expect(page.locator("#history").get_by_text("<b>tool")).to_be_in_viewport()
         screenshots.look(page, "updates-history")
+        compare(page, *tabs)
 
         open_page(page, f"/hosts/{host['id']}")
         expect(page.locator("#updates")).to_contain_text("Due.")
@@ -49,10 +52,12 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         page.locator("#maintenance-guests").check()
         page.locator("#maintenance-go").click()
         expect(page.locator("#outcome")).to_contain_text("done")
+        compare(page, *tabs)
         open_page(page, f"/hosts/{host['id']}")
         screenshots.look(page, "host-in-maintenance")
         page.get_by_role("button", name="End maintenance").click()
         expect(page.locator("#outcome")).to_contain_text("done")
+        compare(page, *tabs)
         assert [guest.node for guest in lab.world.cluster.read().guests] == ["pve3"]
 
         open_page(page, f"/hosts/{host['id']}")
@@ -63,6 +68,7 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         expect(page.locator("[data-outlook]")).to_contain_text("Off meanwhile: 100")
         page.locator("#restart-go").click()
         expect(page.locator("#outcome")).to_contain_text("done")
+        compare(page, *tabs)
         assert running_kernel(machine.root) == NEW_KERNEL
 
         write_file(machine.root / "etc/kernel/proxmox-boot-pin", f"{NEW_KERNEL}\n")
@@ -100,4 +106,4 @@ def test_a_member_is_updated_and_emptied(tmp_path, visit, screenshots):
         [last] = lab.call("GET", "/api/operations?limit=1")["operations"]
         applied = lab.call("GET", f"/api/operations/{last['id']}/progress")["profile"]
         assert [one["title"] for one in applied] == ["package repositories"]
-        page.close()
+        page.context.close()
