@@ -40,9 +40,12 @@ function isBusy(element) {
   return true;
 }
 
+// Idiomorph pairs elements without an id by their tag. A kept one must not swallow a new neighbour.
+const isKept = (old, next) => old.matches("[data-keep]") && (old.id || next.matches("[data-keep]"));
+
 const MORPH = {
   callbacks: {
-    beforeNodeMorphed: (old) => !(old instanceof Element && (old.matches("[data-keep]") || isBusy(old))),
+    beforeNodeMorphed: (old, next) => !(old instanceof Element && (isKept(old, next) || isBusy(old))),
     beforeNodeRemoved: (old) => !(old instanceof Element && old.matches(".field-problem")),
     beforeAttributeUpdated: (name, element) => !isReaders(name, element),
   },
