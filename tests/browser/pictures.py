@@ -14,14 +14,20 @@ from browser.chromium import launch
 from browser.pages import open_page
 from timeouts import TIMEOUT
 
+BAR = 42
+"""Pixels for the bar of the demo, which no picture shows."""
+
 
 def walk(page: Page, directory: Path) -> None:
-    def take(name: str) -> None:
+    def take(name: str, height: int = 800) -> None:
+        """All pictures have the same proportions."""
+        size = {"width": height * 8 // 5, "height": height}
+        page.set_viewport_size(size | {"height": height + BAR})
         file, bar = directory / f"dashboard-{name}.png", page.locator("#demo").bounding_box()
         expect(page.locator("#live")).to_have_text("live")
         page.mouse.move(0, 0)
         page.evaluate("scrollTo(0, 0)")
-        page.screenshot(path=file, clip={"x": 0, "y": ceil(bar["height"]), "width": 1280, "height": 800})
+        page.screenshot(path=file, clip={"x": 0, "y": ceil(bar["height"]), **size})
         subprocess.run(["pngquant", "--force", "--strip", "--nofs", "--output", file, file], check=True)
         print(f"{file}: {file.stat().st_size // 1000} kB", flush=True)
 
@@ -30,7 +36,8 @@ def walk(page: Page, directory: Path) -> None:
     take("recovery")
     demo.update(page)
     open_page(page, "/updates")
-    take("updates")
+    history = page.locator("#history").bounding_box()
+    take("updates", ceil(history["y"] + history["height"]) - BAR + 16)
     demo.start_rebuild(page)
     expect(page.locator("main")).to_contain_text("configuring base system")
     take("operation")
@@ -50,8 +57,7 @@ def main() -> None:
         demo.running_demo(Path(state)) as link,
         sync_playwright() as playwright,
     ):
-        size = {"width": 1280, "height": 842}
-        page = launch(playwright).new_page(base_url=link, viewport=size, reduced_motion="reduce")
+        page = launch(playwright).new_page(base_url=link, reduced_motion="reduce")
         page.context.set_default_timeout(TIMEOUT * 1000)
         demo.enter(page, link)
         walk(page, Path(sys.argv[1]) if sys.argv[1:] else demo.DEPLOY)
