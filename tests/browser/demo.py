@@ -80,9 +80,24 @@ def update(page: Page) -> None:
     expect(offer(page, "Let pve3 die")).to_be_visible()
 
 
-def start_rebuild(page: Page) -> None:
+def inspect_new_machine(page: Page) -> None:
+    page.goto("/add")
+    page.get_by_role("button", name="Add to cluster").click()
+    expect(page.locator("#add-form").get_by_role("radio", checked=True)).to_have_count(1)
+
+
+def install_new_machine(page: Page) -> None:
+    page.locator("#add-form").get_by_role("button", name="Install").click()
+    finish(page)
+
+
+def host_page(page: Page) -> str:
     [host] = (one for one in page.request.get("/api/hosts").json()["hosts"] if one["hostname"] == "pve3")
-    page.goto(f"/hosts/{host['id']}#rebuild")
+    return f"/hosts/{host['id']}"
+
+
+def start_rebuild(page: Page) -> None:
+    page.goto(f"{host_page(page)}#rebuild")
     _erase(page, "#rebuild-go")
 
 

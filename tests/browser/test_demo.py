@@ -6,6 +6,7 @@ import sys
 from playwright.sync_api import expect
 
 from browser import demo
+from browser.live import compare, open_tab
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.cluster import Cluster
 from timeouts import TIMEOUT
@@ -51,17 +52,26 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
         demo.offer(page, "See the forecast").click()
         page.wait_for_url("**/recovery")
         screenshots.look(page, "demo")
+        tabs = [open_tab(page, path) for path in ("/", "/recovery", demo.host_page(page))]
         demo.let_die(page)
+        compare(page, *tabs)
         assert today.keys() - running(cluster).keys() == {"wiki", "photos", "test"}
 
         demo.rescue(page)
+        compare(page, *tabs)
+        expect(page.locator("#result")).to_contain_text("Running again: 111 wiki, 112 photos.")
+        expect(page.locator("#result")).to_contain_text("113 test, of which provd found no copy")
+        expect(page.locator("main a[href$='#rescue']")).to_have_count(0)
+        screenshots.look(page, "demo rescued")
         saved = {name: data for name, (_, data) in today.items() if name != "test"}
         saved["photos"] = last_night["photos"][1]
         assert {name: data for name, (node, data) in running(cluster).items() if node != "pve3"} == saved
 
         write_to_all(cluster, "later")
         demo.bring_back(page)
+        compare(page, *tabs)
         demo.return_guests(page)
+        compare(page, *tabs)
         demo.offer(page, "Set test up again").click()
         expect(demo.offer(page, "Let pve3 die")).to_be_visible()
         at_home = {name: (node, f"{name} later") for name, (node, _) in today.items()}
@@ -72,3 +82,10 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
         subprocess.run([*provd, "host", "rebuild", "pve3", "--yes", "--wait"], check=True, timeout=TIMEOUT)
         assert running(cluster) == at_home
         assert not cluster.read().left_running
+        compare(page, *tabs)
+
+        demo.inspect_new_machine(page)
+        compare(page, *tabs)
+        demo.install_new_machine(page)
+        assert cluster.read().nodes["nuc2"].online
+        compare(page, *tabs)

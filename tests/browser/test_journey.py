@@ -9,6 +9,7 @@ from playwright.sync_api import Page, expect
 from browser.browser_errors import Witness
 from browser.conftest import Visit
 from browser.homelab import Homelab, open_homelab
+from browser.live import compare
 from browser.pages import choose, never_loaded_again, open_page, step, tile, word
 from deploy.lab.machine.machine import Machine
 from endtoend.world import Json
@@ -64,6 +65,7 @@ def test_a_machine_becomes_a_member(lab: Homelab, page: Page, visit: Visit) -> N
             expect(word(tile(page, host), state)).to_be_visible()
             expect(word(host_page.locator("#status"), state)).to_be_visible()
             expect(step(operation_page, state)).to_have_attribute("data-place", "here")
+            compare(page, host_page, operation_page)
         lab.hold_at(machine, host, State.READY)
         expect(word(tile(page, host), "ready")).to_be_visible()
         expect(word(host_page.locator("#status"), "ready")).to_be_visible()
@@ -71,6 +73,7 @@ def test_a_machine_becomes_a_member(lab: Homelab, page: Page, visit: Visit) -> N
         expect(step(operation_page, "ready")).to_have_attribute("data-place", "done")
         expect(operation_page.get_by_role("log")).to_contain_text("nuc1 is in the cluster")
         expect(host_page.locator(f"[data-operation='{operation['id']}']")).to_contain_text("done")
+        compare(page, host_page, operation_page)
     assert machine.wipes() == 1
 
 
@@ -102,6 +105,7 @@ def test_an_operation_is_cancelled(lab: Homelab, page: Page) -> None:
         dialog.get_by_role("button", name="Cancel the rebuild").click()
         expect(dialog).to_be_hidden()
         expect(word(page.locator("#outcome"), "cancelled")).to_be_visible()
+        compare(page)
         expect(page.get_by_text("cancelled by admin (browser").first).to_be_visible()
     page.get_by_role("main").get_by_role("link", name="nuc1").first.click()
     expect(word(page.locator("#status"), "registered")).to_be_visible()
@@ -124,10 +128,12 @@ def test_a_failed_join_is_retried(lab: Homelab, page: Page) -> None:
         expect(word(page.locator("#status"), "failed")).to_be_visible()
         retry = page.get_by_role("button", name="Retry from join")
         expect(retry).to_be_visible()
+        compare(page)
     lab.world.set_faults(corosync_fails=False)
     retry.click()
     page.wait_for_url("**/ops/2")
     expect(word(page.locator("#outcome"), "done")).to_be_visible()
+    compare(page)
     assert lab.until(host, "ready")
     assert machine.wipes() == 1
 
@@ -155,10 +161,12 @@ def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
     page.get_by_role("dialog").get_by_role("button", name="Apply profile").click()
     page.wait_for_url("**/ops/2")
     expect(word(page.locator("#outcome"), "done")).to_be_visible()
+    compare(page)
     expect(page.get_by_role("region", name="Steps")).to_contain_text("no-such-package")
     page.get_by_role("button", name="Repair").click()
     page.wait_for_url("**/ops/3")
     expect(word(page.locator("#outcome"), "failed")).to_be_visible()
+    compare(page)
     expect(page.locator("#leftovers")).to_be_visible()
 
 

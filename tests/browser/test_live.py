@@ -2,10 +2,10 @@
 
 Store, event stream and scripts are real. The steps of each kind are recorded, but not performed. They write
 no activity row, which is the hardest case for a page. The timers of the pages are off.
+The tests that perform real operations make the same comparison, with `browser.live`.
 """
 
 import re
-from difflib import unified_diff
 from functools import partial
 
 import pytest
@@ -13,6 +13,7 @@ from playwright.sync_api import expect
 
 from browser.conftest import open_context
 from browser.dashboard import open_dashboard
+from browser.live import compare, open_tab
 from browser.pages import never_loaded_again, open_page
 from provd.domain.cluster.updates import UpdateReport, Updates
 from provd.domain.hosts import Mac
@@ -25,7 +26,6 @@ from provd.store.machines import selftests, wipes
 from provd.web.app import create_app
 from provd.web.http.request_security import ROUTES, Plane
 from selftest.test_proof import TEST
-from timeouts import TIMEOUT
 from web.page_lab import sighted
 from web.stored_cluster import see
 
@@ -58,27 +58,6 @@ NO_TIMERS = """{
     window.setTimeout = (work, wait, ...more) => (wait && wait % 1000 === 0 ? 0 : set(work, wait, ...more));
 }"""
 """Drops timers of whole seconds, which would hide a missing event."""
-COMPARE = """(seconds) => { window.compared = (async () => {
-    const shown = (page) => [page.title, ...["navigation", "main"].flatMap((id) => {
-        const copy = page.getElementById(id).cloneNode(true);
-        const ofScripts = "[data-keep], time, [data-since], [data-due], noscript, dialog, [hidden]";
-        for (const it of copy.querySelectorAll(ofScripts)) it.remove();
-        // Tiles keep their places while somebody reads.
-        const grid = copy.querySelector("#hosts");
-        grid?.append(...[...grid.children].sort((a, b) => a.id.localeCompare(b.id)));
-        for (const it of copy.querySelectorAll("*")) it.before(" ", it.disabled ? "disabled " : "");
-        // Free space and ages change by themselves. The timer of a page follows them.
-        return copy.textContent.replace(/[0-9.]+ ([KMGT]i?B|s|min|h)(?![a-z])/g, "").trim().split(/\\s+/);
-    })].join(" ");
-    const end = new Promise((resolve) => setTimeout(resolve, 1000 * seconds + 1, "end"));
-    for (;;) {
-        const next = new Promise((resolve) => main.addEventListener("refreshed", resolve, { once: true }));
-        const html = await (await fetch(location.href, { cache: "no-store" })).text();
-        const reloaded = shown(new DOMParser().parseFromString(html, "text/html"));
-        const isOver = shown(document) !== reloaded && await Promise.race([next, end]) === "end";
-        if (isOver || shown(document) === reloaded) return [shown(document), reloaded];
-    }
-})(); }"""
 
 
 @pytest.fixture(scope="module")
@@ -93,27 +72,9 @@ def tabs(chromium, dashboard):
         context.add_init_script(NO_TIMERS)
         found = {"/": context.new_page()}
         open_page(found["/"], "/")
-        for path in PAGES[1:]:
-            # Tabs that a page opens share its process, which is cheaper.
-            with context.expect_page() as opened:
-                found["/"].evaluate("path => { open(path); }", path)
-            found[path] = opened.value
-            found[path].wait_for_load_state()
+        found |= {path: open_tab(found["/"], path) for path in PAGES[1:]}
         with never_loaded_again(*(tab for path, tab in found.items() if path != "/ops/1")):
             yield found
-
-
-def compare(tabs):
-    """Wait until each tab equals its reloaded page. Returns their texts."""
-    texts, stale = {}, {}
-    for tab in tabs.values():
-        tab.evaluate(COMPARE, TIMEOUT)
-    for path, tab in tabs.items():
-        texts[path], reloaded = tab.evaluate("compared")
-        if texts[path] != reloaded:
-            stale[path] = " ".join(unified_diff(texts[path].split(), reloaded.split(), "live", "reloaded"))
-    assert not stale, "\n".join(f"{path}: {words}" for path, words in stale.items())
-    return texts
 
 
 async def write(parts, work):
@@ -160,7 +121,7 @@ def test_pages_follow_an_operation(dashboard, tabs, kind):
     open_page(tabs["/ops/1"], f"/ops/{operation_id}")
     dashboard.do(write, partial(advance, operation_id))
     expect(tabs["/ops/1"].locator("#steps")).to_be_attached()
-    assert kind_words(kind) in compare(tabs)["/ops/1"].lower()
+    assert kind_words(kind) in compare(*tabs.values())[tabs["/ops/1"]].lower()
 
 
 def test_pages_and_their_numbers_follow_the_cluster(dashboard, tabs):
@@ -169,12 +130,12 @@ def test_pages_and_their_numbers_follow_the_cluster(dashboard, tabs):
     expect(numbers).to_have_text(["3 with updates", "1 at risk"])
     dashboard.do(sighted, Mac.parse("bc:24:11:00:00:01"), "192.0.2.7", "PXE")
     dashboard.do(see, dead=["pve2"])
-    compare(tabs)
+    compare(*tabs.values())
     dashboard.do(see)
     dashboard.do(write, lambda db: updates.put_report(db, 3, UpdateReport(at=now(), updates=Updates())))
     # A node that is not checked yet is not at risk.
     dashboard.do(write, forecasts.forget)
-    compare(tabs)
+    compare(*tabs.values())
     expect(numbers).to_have_text(["1 discovered", "2 with updates"])
 
 

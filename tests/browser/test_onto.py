@@ -3,6 +3,7 @@
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
+from browser.live import compare
 from browser.pages import open_page
 
 
@@ -60,4 +61,6 @@ def test_the_sheet_comes_first_and_the_password_follows_the_fingerprint(
         page.get_by_role("button", name="Add to cluster").click()
         page.wait_for_url("**/ops/2")
         assert lab.call("GET", "/api/operations/2")["hostname"] == "pve4"
+        assert lab.until_over({"id": 2})["outcome"] == "done"
+        compare(page)
         page.context.close()

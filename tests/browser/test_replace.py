@@ -5,6 +5,7 @@ import time
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
+from browser.live import compare
 from browser.pages import open_page
 from deploy.lab.cluster.state import Guest, Storage
 
@@ -49,5 +50,6 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
         go.click()
         page.wait_for_url("**/ops/1")
         assert lab.until(host, "pxe_ready")["mac"] == new.mac
+        compare(page)
         assert BACKUP in lab.world.rows("SELECT replacement FROM replacements")[0][0]
         page.context.close()

@@ -4,6 +4,7 @@ from playwright.sync_api import Page, expect
 
 from browser.browser_errors import Witness
 from browser.homelab import Homelab
+from browser.live import compare
 from browser.pages import choose, open_page
 from deploy.lab.machine.hardware import gpu_node, in_boot
 
@@ -59,9 +60,11 @@ def test_disks_are_selected_and_erased(lab: Homelab, page: Page) -> None:
     lab.power_on(machine)
     form = page.locator("#disks-form")
     form.get_by_label("Samsung SSD 980 PRO").check()
+    compare(page)
     form.get_by_label("To erase, type nuc1").fill("nuc1")
     form.get_by_role("button", name="Erase disks").click()
     expect(page.locator("#outcome")).to_contain_text("done")
+    compare(page)
     assert machine.wipes() == 1
 
     page.get_by_role("link", name="nuc1").first.click()

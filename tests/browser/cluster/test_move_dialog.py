@@ -3,6 +3,7 @@
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
+from browser.live import compare
 from browser.pages import choose, open_page
 
 
@@ -21,6 +22,7 @@ def test_a_prepared_move_leads_to_a_replacement_without_questions(tmp_path, visi
         screenshots.look(page, "move")
         page.locator("#move-go").click()
         expect(page.locator("#outcome")).to_contain_text("done")
+        compare(page)
         open_page(page, f"/hosts/{host['id']}")
         screenshots.look(page, "move-prepared")
         page.locator("#move-on").click()

@@ -5,6 +5,7 @@ from functools import partial
 from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
+from browser.live import compare
 from browser.pages import open_page
 from endtoend.selftest.bench import MIRROR, Bench
 
@@ -43,6 +44,7 @@ def test_a_failed_test_keeps_its_machine_and_the_next_one_passes(tmp_path, visit
         page.get_by_role("link", name="Test again").click()
         page.locator("#selftest-go").click()
         expect(page.locator("#outcome")).to_contain_text("done")
+        compare(page)
         expect(page.locator("#selftest")).to_contain_text("Power control")
         screenshots.look(page, "selftest-passed")
         open_page(page, "/images")
