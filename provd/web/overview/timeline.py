@@ -35,8 +35,8 @@ class Scale:
 
 _DAYS = Scale("days", timedelta(days=30), timedelta(hours=1))
 _SCALES = (
-    Scale("minutes", timedelta(minutes=30), timedelta(minutes=1)),
-    Scale("hours", timedelta(hours=30), timedelta(minutes=15)),
+    Scale("minutes", timedelta(minutes=30), timedelta(seconds=5)),
+    Scale("hours", timedelta(hours=30), timedelta(minutes=5)),
     _DAYS,
 )
 
