@@ -22,16 +22,17 @@ from functools import partial
 from pathlib import Path
 
 import trio
-from attrs import evolve, frozen
+import yaml
+from attrs import frozen
 from quart import Response, request
 from quart_trio import QuartTrio
 
 ROOT = Path(__file__).parents[2]
 sys.path[:0] = [str(ROOT), str(ROOT / "tests")]
 from deploy.lab.homelab import free_port  # noqa: E402
-from example_config import example_config  # noqa: E402
+from example_config import EXAMPLES  # noqa: E402
 from provd import daemon  # noqa: E402
-from provd.config.provisioning import Config  # noqa: E402
+from provd.config.provisioning import Config, load_config  # noqa: E402
 from provd.domain.activity import NewActivity  # noqa: E402
 from provd.domain.errors import Reason  # noqa: E402
 from provd.domain.hosts import HostId, HostOptions, Mac  # noqa: E402
@@ -74,11 +75,18 @@ def serve(directory: Path, port: int, *, slow: bool) -> None:
 
 
 def config_in(directory: Path, port: int) -> Config:
-    config = example_config(directory, server_types=SERVER_TYPES)
-    url, images = f"http://127.0.0.1:{port}", "127.0.0.1:0"
-    server = evolve(config.server, listen=f"127.0.0.1:{port}", image_listen=images, public_url=url)
-    alone = evolve(config.proxmox, existing_node=None, join_fingerprint="")
-    return evolve(config, server=server, proxmox=alone)
+    """The daemon reads the file again, so all of it is in there."""
+    address, file = f"127.0.0.1:{port}", directory / "provisioning.yaml"
+    values = {
+        "server": {"listen": address, "image_listen": "127.0.0.1:0", "public_url": f"http://{address}"},
+        "pxe": {"enabled": False},
+        "proxmox": {"installer_url": f"http://{address}/pve", "iso_mirror": f"http://{address}/iso"},
+        "credentials": yaml.safe_load((EXAMPLES / file.name).read_text())["credentials"],
+        "paths": {"state_dir": "state"},
+    }
+    file.write_text(yaml.safe_dump(values))
+    (directory / "server-types.yaml").write_text(SERVER_TYPES)
+    return load_config(file, {})
 
 
 def make_commits_slow() -> None:
