@@ -78,14 +78,16 @@ def test_a_visitor_lets_a_node_die_and_gets_everything_back(tmp_path, chromium, 
         at_home |= {"test": ("pve3", "a new system"), "proxy": ("pve2", "proxy later")}  # HA has moved it.
         assert running(cluster) == at_home
 
+        for tab in tabs:  # Each of them would refresh at every step of the rebuild.
+            tab.close()
         provd = [sys.executable, "-m", "provd", "--config", tmp_path / "provisioning.yaml"]
         subprocess.run([*provd, "host", "rebuild", "pve3", "--yes", "--wait"], check=True, timeout=TIMEOUT)
         assert running(cluster) == at_home
         assert not cluster.read().left_running
-        compare(page, *tabs)
+        compare(page)
 
         demo.inspect_new_machine(page)
-        compare(page, *tabs)
+        compare(page)
         demo.install_new_machine(page)
         assert cluster.read().nodes["nuc2"].online
-        compare(page, *tabs)
+        compare(page)
