@@ -34,6 +34,8 @@ _context.set_forkserver_preload(
         # A process with `before` imports the module of its test.
         "deploy.lab.homelab",
         "pytest",
+        # The fork server has the working directory in its path, but not `tests`.
+        "tests.endtoend.warm_start",
     ]
 )
 

@@ -1,6 +1,6 @@
 """Apps with the same routes share one URL map, because compiling it takes longer than most tests."""
 
-from copy import copy
+from copy import deepcopy
 
 from quart.routing import QuartMap
 
@@ -22,6 +22,6 @@ class SharedRoutes:
         if self._map is None:
             key = repr((self._options, self.converters, [vars(rule) for rule in self._rules]))
             if key not in MAPS:
-                MAPS[key] = QuartMap(map(copy, self._rules), converters=self.converters, **self._options)
+                MAPS[key] = QuartMap(deepcopy(self._rules), converters=self.converters, **self._options)
             self._map = MAPS[key]
         return getattr(self._map, name)

@@ -1,0 +1,13 @@
+"""Python's fork server ignores a module that it cannot import. The tests would only become slower."""
+
+import sys
+
+
+def refuse_to_compile_routes():
+    sys.modules["tests.web.shared_routes"].deepcopy = None
+
+
+async def test_a_daemon_finds_its_routes_compiled(world):
+    world.before = refuse_to_compile_routes
+    await world.start()
+    assert (await world.call("GET", "/api/hosts"))["hosts"] == []
