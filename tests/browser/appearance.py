@@ -77,7 +77,8 @@ class Screenshots:
         """
         wrong: list[str] = []
         page.evaluate(UNCOVER)
-        page.evaluate(AXE_SCRIPT)
+        if not page.evaluate("'axe' in window"):
+            page.evaluate(AXE_SCRIPT)
         for (width, height), theme in product(SCREENS.items(), THEMES):
             page.set_viewport_size({"width": width, "height": height})
             page.emulate_media(color_scheme=theme)  # type: ignore[arg-type]

@@ -21,6 +21,9 @@ GONE = (
 )
 """What Chromium and our own scripts say on the console when provd cannot be reached."""
 
+REMOVED = r"status of 404 .*/hosts/\d+(#\w+)?:"
+"""The page of a host asked for its content just before it heard that the host is removed."""
+
 
 @define(eq=False, slots=False)  # Playwright hangs its own attributes on whose method it calls
 class Witness:

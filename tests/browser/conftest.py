@@ -73,15 +73,14 @@ def open_context(
 
 
 @pytest.fixture
-def visit(chromium: Browser, witness: Witness, request: pytest.FixtureRequest) -> Iterator[Visit]:
+def visit(chromium: Browser, witness: Witness) -> Iterator[Visit]:
     """Open a blank page for a lab in a new browser context."""
-    if "lab" in request.fixturenames:
-        request.getfixturevalue("lab")  # so that visits end before the lab does
     with ExitStack() as stack:
 
         def visit(lab: Homelab, **more: Any) -> Page:
             context = open_context(chromium, lab, **more)
-            stack.callback(context.close)
+            for end in (stack, lab.visits):
+                end.callback(context.close)
             witness.watch(context)
             return context.new_page()
 

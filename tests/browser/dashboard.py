@@ -2,13 +2,13 @@
 
 from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import Any, TypeVar
 
 import trio
-from attrs import define
+from attrs import Factory, define
 
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
@@ -27,6 +27,7 @@ class Dashboard:
     url: str
     thread: trio.lowlevel.TrioToken
     cookies: Any = None
+    visits: ExitStack = Factory(ExitStack)
 
     def do(self, work: Callable[..., Awaitable[T]], *args: object, **more: object) -> T:
         """Call an async function whose first argument is `parts`."""
@@ -57,7 +58,8 @@ def open_dashboard(directory: Path, nodes: int) -> Iterator[Dashboard]:
             life.result()
         dashboard = born.result(0)
         try:
-            yield dashboard
+            with dashboard.visits:
+                yield dashboard
         finally:
             with suppress(trio.RunFinishedError):
                 dashboard.thread.run_sync_soon(over.set)

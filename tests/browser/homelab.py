@@ -5,13 +5,13 @@ The main thread belongs to Playwright. Every method runs in the lab's thread and
 
 from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import Any, TypeVar
 
 import trio
-from attrs import define
+from attrs import Factory, define
 
 from deploy.lab.machine.machine import Machine
 from endtoend.world import Json, World, open_world
@@ -32,6 +32,8 @@ class Homelab:
     """Where the world lives."""
     cookies: Any = None
     """Of a browser that was signed in, once there was one; Playwright's `storage_state`."""
+    visits: ExitStack = Factory(ExitStack)
+    """They end before the daemon, or a browser would report its lost connection."""
 
     def do(self, work: Callable[..., Awaitable[T]], *args: object, **more: object) -> T:
         """Call any async method of the world."""
@@ -123,7 +125,9 @@ def open_homelab(directory: Path, *, members: int = 1, trusted: bool = False) ->
             life.result()
         world, thread = born.result(0)
         try:
-            yield Homelab(world, thread)
+            lab = Homelab(world, thread)
+            with lab.visits:
+                yield lab
         finally:
             with suppress(trio.RunFinishedError):
                 thread.run_sync_soon(over.set)

@@ -81,4 +81,3 @@ def test_asks_for_consent_only_to_what_is_untested_here(tmp_path, visit, witness
         name.fill("new")
         page.get_by_role("button", name="Install").click()
         page.wait_for_url("**/ops/*")
-        page.close()

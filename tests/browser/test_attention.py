@@ -28,7 +28,6 @@ def test_an_owner_prepares_to_look_away(tmp_path, monkeypatch, visit, screenshot
         page = visit(lab, motion="reduce")
         accept_and_reopen(page, screenshots)
         set_try_and_remove_heartbeat(page)
-        page.close()
 
 
 def accept_and_reopen(page, screenshots):

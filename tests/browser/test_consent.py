@@ -52,7 +52,6 @@ def test_replication_blocks_until_the_operator_accepts_it(tmp_path, visit):
         page.locator("#confirm-form [type=submit]").click()
         expect(page.locator("#renewal")).to_be_visible()
         assert lab.call("GET", "/api/cluster/renewal")["renewal"]["accept_untested"] == ["replication"]
-        page.close()
 
 
 def test_a_whole_cluster_is_confirmed_with_its_name(tmp_path, visit):
@@ -81,4 +80,3 @@ def test_a_whole_cluster_is_confirmed_with_its_name(tmp_path, visit):
         page.get_by_role("checkbox", name="Select all shown").check()
         page.get_by_role("region", name="Selection").get_by_role("button", name="Rebuild…").click()
         expect(page.get_by_label(f"To erase, type {name}")).to_be_visible()
-        page.close()

@@ -2,6 +2,7 @@
 
 from playwright.sync_api import expect
 
+from browser.browser_errors import REMOVED
 from browser.homelab import open_homelab
 from browser.pages import choose, open_page, open_rebuild
 from deploy.lab.cluster.state import Guest
@@ -78,8 +79,8 @@ def test_a_member_loses_nothing_by_default(tmp_path, visit, witness):
         expect(dialog.get_by_label("To erase, type pve3")).to_be_visible()
         page.keyboard.press("Escape")
         choose(page, "Remove…")
+        witness.tolerate(REMOVED)
         dialog.get_by_role("button", name="Remove from provd").click()
         page.wait_for_url(f"{lab.url}/")
         assert lab.call("GET", "/api/operations")["operations"] == []
         assert "pve3" in lab.world.cluster.read().nodes
-        page.close()

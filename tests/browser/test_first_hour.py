@@ -66,7 +66,6 @@ def test_a_new_user_connects_the_cluster_and_adds_a_machine(tmp_path, visit, scr
         page.get_by_role("dialog").get_by_role("button", name="Disconnect").click()
         expect(page.get_by_label("Address of any node")).to_be_visible()
         assert not world.cluster.read().tokens
-        page.context.close()
 
 
 def test_somebody_who_only_wants_updates_skips_network_boot(tmp_path, visit, screenshots):

@@ -44,4 +44,3 @@ def test_a_volume_is_marked_and_the_sheet_fits_one_page(tmp_path, visit, screens
         page.locator("#main").evaluate("(main, html) => { main.outerHTML = html; }", full)
         for paper in ("A4", "Letter"):
             assert len(re.findall(rb"/Type /Page\b", page.pdf(format=paper))) == 1
-        page.close()

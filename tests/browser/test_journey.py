@@ -4,9 +4,9 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-from playwright.sync_api import Page, expect
+from playwright.sync_api import Page, Route, expect
 
-from browser.browser_errors import Witness
+from browser.browser_errors import REMOVED, Witness
 from browser.conftest import Visit
 from browser.homelab import Homelab, open_homelab
 from browser.live import compare
@@ -170,13 +170,21 @@ def test_a_profile_is_applied_again(trusted: Homelab, visit: Visit) -> None:
     expect(page.locator("#leftovers")).to_be_visible()
 
 
-def test_a_host_is_removed_while_its_page_is_open(lab: Homelab, page: Page) -> None:
-    """The page says so and has no buttons."""
+def test_a_host_is_removed_while_its_page_is_open(lab: Homelab, page: Page, witness: Witness) -> None:
+    """The page says so and has no buttons, also if it has just asked for its content."""
+    witness.announce(REMOVED)
     host = lab.register(lab.machine())
     open_page(page, "/hosts/1")
     choose(page, "Boot options…")
     with never_loaded_again(page):
-        lab.call("DELETE", f"/api/hosts/{host['id']}", expect=204)
+
+        def remove_first(route: Route) -> None:
+            lab.call("DELETE", f"/api/hosts/{host['id']}", expect=204)
+            route.continue_()
+
+        with page.expect_console_message(lambda message: "404" in message.text):
+            page.route("**/hosts/1", remove_first, times=1)
+            page.evaluate("document.dispatchEvent(new Event('changed'))")
         expect(page.locator("#removed")).to_be_visible()
         expect(page.get_by_role("dialog")).to_be_hidden()
         expect(page.locator("#actions")).to_be_hidden()

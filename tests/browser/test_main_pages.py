@@ -57,7 +57,6 @@ def test_each_page_shows_its_answer_and_its_action(tmp_path, visit, nodes):
                 found += violations(page, rules)
             wrong += [f"{path} at {screen['width']} px: {it}" for it in found]
             page.locator(".skip").focus()
-        page.close()
     assert not wrong, "\n".join(wrong)
 
 
@@ -81,4 +80,3 @@ def test_the_first_page_is_small_and_follows_a_dying_node(tmp_path, visit):
         expect(page.locator(":focus")).to_have_attribute("href", "/hosts/3")
         page.locator("#timeline a[href='/ops/1'] use").click()
         page.wait_for_url("**/ops/1")
-        page.close()

@@ -63,4 +63,3 @@ def test_the_sheet_comes_first_and_the_password_follows_the_fingerprint(
         assert lab.call("GET", "/api/operations/2")["hostname"] == "pve4"
         assert lab.until_over({"id": 2})["outcome"] == "done"
         compare(page)
-        page.context.close()

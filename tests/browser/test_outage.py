@@ -25,4 +25,3 @@ def test_a_plan_that_failed_can_be_asked_for_again(tmp_path, visit, witness):
         again.click()
         expect(page.locator("#outage-plan")).to_have_text("A plan")
         expect(again).to_be_hidden()
-        page.context.close()

@@ -52,4 +52,3 @@ def test_a_discovered_machine_replaces_one_of_two_nodes(tmp_path, visit, screens
         assert lab.until(host, "pxe_ready")["mac"] == new.mac
         compare(page)
         assert BACKUP in lab.world.rows("SELECT replacement FROM replacements")[0][0]
-        page.context.close()

@@ -26,4 +26,3 @@ def test_the_lists_follow_the_choice(tmp_path, visit):
         page.get_by_label("Restore from the old system").select_option("clean")
         expect(page.locator("[data-list=archived]")).to_contain_text("hook.sh")
         expect(page.get_by_label("Restore from the old system")).to_have_value("clean")
-        page.close()

@@ -107,4 +107,3 @@ def test_an_administrator_sets_provd_up(tmp_path, visit, witness, screenshots):
             press(page.locator("#advanced"), "Save")
             expect(page.locator("#advanced")).to_contain_text("Saved.")
             assert page.request.get("/healthz", headers={"Host": "provd.tail1234.ts.net"}).status == 200
-        page.close()

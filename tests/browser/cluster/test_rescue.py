@@ -97,4 +97,3 @@ def test_the_alarm_leads_to_a_plan_that_the_owner_changes_and_confirms(tmp_path,
         expect(page.locator("#open-rescue")).to_be_hidden()
         page.goto("/hosts/1#answer")
         expect(page.locator("#answer-file > *")).to_be_visible()
-        page.context.close()

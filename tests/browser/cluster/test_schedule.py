@@ -45,4 +45,3 @@ def test_a_schedule_is_set_resumed_and_turned_off(tmp_path, visit):
         expect(card).to_contain_text("Next run")
         card.get_by_role("button", name="Turn off").click()
         expect(card).to_contain_text("Off.")
-        page.close()

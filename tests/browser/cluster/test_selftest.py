@@ -51,4 +51,3 @@ def test_a_failed_test_keeps_its_machine_and_the_next_one_passes(tmp_path, visit
         expect(page.locator("#images a")).to_have_attribute("href", "/ops/2")
         expect(page.locator("#selftests li")).to_have_count(2)
         screenshots.look(page, "images-with-tests")
-        page.close()

@@ -23,4 +23,3 @@ def test_a_server_is_denied_added_and_reset(tmp_path, visit):
         expect(section).to_contain_text("added by you")
         section.get_by_role("button", name="Reset").click()
         expect(section).to_contain_text("a guess from its name")
-        page.close()
