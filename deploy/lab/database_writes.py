@@ -8,21 +8,25 @@ import trio
 
 T = TypeVar("T")
 
+FIRST_PATIENCE, LONGEST_PATIENCE = 0.5, 2.0
+"""Seconds until the next look without a write: two writes can have the same time, and not all is stored."""
+
 
 async def when(
     state_dir: Path, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], *, pause: float = 0.03
 ) -> T:
     """The first result of `look` that is `right`. It is called again when provd has written to its
     database, which is checked every `pause` seconds."""
-    log = state_dir / "provd.db-wal"
+    log, patience = state_dir / "provd.db-wal", FIRST_PATIENCE
     while True:
-        before = _last_write(log)
+        before, not_before = _last_write(log), trio.current_time() + pause
         if right(found := await look()):
             return found
-        # Two writes can have the same time.
-        with trio.move_on_after(0.5):
+        with trio.move_on_after(patience) as quiet:
+            await trio.sleep_until(not_before)
             while _last_write(log) == before:  # noqa: ASYNC110 - another process writes
                 await trio.sleep(pause)
+        patience = min(LONGEST_PATIENCE, 2 * patience) if quiet.cancelled_caught else FIRST_PATIENCE
 
 
 def _last_write(log: Path) -> int:

@@ -9,8 +9,8 @@ import secrets
 import signal
 import sqlite3
 import sys
-from collections.abc import AsyncIterator, Awaitable, Callable, Mapping
-from contextlib import asynccontextmanager, closing, suppress
+from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping
+from contextlib import ExitStack, asynccontextmanager, closing, contextmanager, suppress
 from functools import cache, partial
 from pathlib import Path
 from subprocess import DEVNULL
@@ -121,6 +121,7 @@ class World:
     """The ID of a host, and the state in which it stays."""
     _booted_early: Machine | None = None
     """Its new system has started while its host was held in `installed`."""
+    _reader: sqlite3.Connection | None = None
 
     def __attrs_post_init__(self) -> None:
         self.proxy.guard = self._hold_requests
@@ -200,7 +201,7 @@ class World:
         new = types.with_suffix(".new")
         new.write_text(yaml.safe_dump(document))
         new.replace(types)
-        with trio.fail_after(TIMEOUT):
+        with trio.fail_after(TIMEOUT), self.reading():
             while self.rows(reloads) == before:
                 await trio.sleep(0.02)
 
@@ -272,7 +273,7 @@ class World:
         def said(lines: list[Json]) -> bool:
             return any(line["event"] == event and about in line["message"] for line in lines)
 
-        await self.when(partial(self.activity, operation), said)
+        await self.when(partial(self.activity, operation), said, pause=0.1)
 
     @property
     def database(self) -> Path:
@@ -280,8 +281,17 @@ class World:
 
     def rows(self, query: str) -> list[tuple[Any, ...]]:
         """Read the database of the running daemon."""
-        with closing(sqlite3.connect(self.database)) as db:
+        with self.reading() as db:
             return db.execute(query).fetchall()
+
+    @contextmanager
+    def reading(self) -> Iterator[sqlite3.Connection]:
+        """In this block, `rows` keeps its connection. Each new one would parse the whole schema."""
+        with ExitStack() as stack:
+            if self._reader is None:
+                self._reader = stack.enter_context(closing(sqlite3.connect(self.database)))
+                stack.callback(setattr, self, "_reader", None)
+            yield self._reader
 
     @property
     def password(self) -> str:
@@ -322,12 +332,17 @@ class World:
         self._hold = None
 
     async def _hold_requests(self) -> None:
-        while self._hold is not None:
-            host, state = self._hold
-            with suppress(httpx.TransportError):  # the daemon is stopped
-                if (await self.host({"id": host}))["state"] != state:
-                    return
-            await trio.sleep(0.1)
+        if self._hold is not None:
+            await when(self.database.parent, self._is_held, lambda is_held: not is_held, pause=0.1)
+
+    async def _is_held(self) -> bool:
+        if self._hold is None:
+            return False
+        host, state = self._hold
+        try:
+            return (await self.host({"id": host}))["state"] == state
+        except httpx.TransportError:  # The daemon is stopped.
+            return True
 
     async def _hold_ssh(self, machine: Machine) -> None:
         """Before the call home, after which provd logs in."""

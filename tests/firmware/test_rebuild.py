@@ -90,7 +90,7 @@ async def test_a_discovered_machine_with_power_cuts(tmp_path: Path) -> None:
         machine = rack.add_machine(Firmware.BIOS)
         await machine.power_on()
         while machine.mac not in await discovered(rack):
-            await trio.sleep(0.1)
+            await trio.sleep(0.5)
         capture = await rack.client.get(f"/api/sightings/{machine.mac}/packets.pcap")
         assert bytes.fromhex(machine.mac.replace(":", "")) in capture.content
         assert ip_address(SERVER).packed not in capture.content

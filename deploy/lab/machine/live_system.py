@@ -19,6 +19,7 @@ from deploy.lab.machine.requests import request
 
 _SETTINGS = re.compile(rb"070701[0-9A-Fa-f]{48}([0-9A-Fa-f]{8})[0-9A-Fa-f]{48}provd/settings\0")
 _PAUSE = 0.05
+_LONGEST_PAUSE = 1.0
 _DOWNLOADS = 5
 
 
@@ -109,7 +110,7 @@ class LiveSystem:
         return None
 
     async def _ask_disks(self, kind: str, verb: str) -> Sequence[str]:
-        boot = str(uuid4())
+        boot, pause = str(uuid4()), _PAUSE
         while True:
             order = await self._post(kind, json.dumps(self._describe(kind, boot)))
             if order.startswith(verb):
@@ -118,7 +119,8 @@ class LiveSystem:
                 if order.startswith("erase") and disk.device in order.split():
                     self.say(f"erases {disk.device}")
                     self.erase(disk)
-            await trio.sleep(_PAUSE)
+            await trio.sleep(pause)
+            pause = min(2 * pause, _LONGEST_PAUSE)
 
     def _describe(self, kind: str, boot: str) -> Mapping[str, object]:
         known = system_information(self.hardware, self.release)

@@ -1,5 +1,6 @@
 """A virtual machine: QEMU with real firmware, a disk, and one NIC on the LAN."""
 
+import re
 import shutil
 import signal
 from collections.abc import Sequence
@@ -78,7 +79,7 @@ class VirtualMachine:
         """The serial console since the first start, without control characters."""
         log = self.directory / "console.log"
         text = log.read_text(errors="replace") if log.exists() else ""
-        return "".join(c for c in text if c.isprintable() or c == "\n")
+        return re.sub(r"[\x00-\x09\x0b-\x1f\x7f-\x9f]", "", text)
 
     async def printed(self, text: str) -> None:
         """Wait until `text` is on the console."""

@@ -391,7 +391,9 @@ class Play:
                 if state == "pxe_ready":
                     await self._switch_on(machine)
                 continue
-            events = await self.world.events({"id": operation})
+            events = {
+                one for (one,) in self._rows(f"SELECT event FROM activity WHERE operation_id = {operation}")
+            }
             if kind == OperationKind.DECOMMISSION and Event.HOST_POWER_OFF_NEEDED in events:
                 await self.world.power_off(machine)
             # provd reports the wake-up when it could not restart the machine itself.

@@ -125,7 +125,7 @@ async def test_guests_that_wait_hold_no_lock_and_start_in_a_repair_after_a_cance
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve3", status="stopped", config=config))
         operation = await world.rebuild(host, force="pve3")
-        with trio.fail_after(TIMEOUT):
+        with trio.fail_after(TIMEOUT), world.reading():
             while not world.rows("SELECT 1 FROM steps WHERE name = 'join' AND outcome = 'done'"):
                 await trio.sleep(0.05)
             assert world.rows("SELECT step FROM leftovers") == [("start_guests",)]

@@ -9,6 +9,7 @@ from pathlib import Path
 import trio
 
 from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.database_writes import when
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.world import Json, World, open_world
@@ -20,11 +21,13 @@ RENEWAL = "/api/cluster/renewal"
 async def until(world: World, *keys: str) -> Json:
     """The renewal, as soon as one of these fields has a value."""
     with trio.fail_after(4 * TIMEOUT):
-        while True:
-            renewal: Json = (await world.call("GET", RENEWAL))["renewal"]
-            if any(renewal[key] for key in keys):
-                return renewal
-            await trio.sleep(0.1)
+        found = await when(
+            world.database.parent,
+            lambda: world.call("GET", RENEWAL),
+            lambda now: any(now["renewal"][key] for key in keys),
+            pause=0.4,
+        )
+    return found["renewal"]
 
 
 async def test_three_members_are_renewed(tmp_path: Path) -> None:

@@ -75,7 +75,7 @@ class Scenario:
 
     async def wait(self, step=None):
         """Until the fault of `step` has happened, or the operation has ended."""
-        with trio.fail_after(TIMEOUT):
+        with trio.fail_after(TIMEOUT), self.world.reading():
             while self.running and (step is None or (self.faults / step).exists()):
                 await self.assist()
                 await trio.sleep(0.2)
