@@ -145,7 +145,8 @@ class AbsenceFacts:
 
         Members that provd's running operations change count as online: the host waits for them.
         """
-        return self.survey.with_back(self.others_away).cluster if isinstance(self.survey, Survey) else None
+        cluster = self.survey.cluster if isinstance(self.survey, Survey) else None
+        return cluster.with_back(self.others_away) if cluster is not None else None
 
     @property
     def member(self) -> Node | None:
