@@ -124,6 +124,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items[:] = [item for part in parts for item in part]
 
 
+def pytest_runtest_logreport(report: pytest.TestReport) -> None:
+    """CI names a failure at once, because a run that reaches its time limit prints no summary."""
+    if report.failed and os.environ.get("CI") and "PYTEST_XDIST_WORKER" not in os.environ:
+        print(f"\n{report.nodeid} failed in {report.when}:\n{report.longreprtext[-1000:]}", flush=True)
+
+
 def pytest_collection_finish() -> None:
     """Let the garbage collector skip the modules and tests, which stay: a seventh of the CPU time."""
     gc.collect()
