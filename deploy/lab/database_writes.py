@@ -19,11 +19,10 @@ async def when(
     database, which is checked every `pause` seconds."""
     log, patience = state_dir / "provd.db-wal", FIRST_PATIENCE
     while True:
-        before, not_before = _last_write(log), trio.current_time() + pause
+        before = _last_write(log)
         if right(found := await look()):
             return found
         with trio.move_on_after(patience) as quiet:
-            await trio.sleep_until(not_before)
             while _last_write(log) == before:  # noqa: ASYNC110 - another process writes
                 await trio.sleep(pause)
         patience = min(LONGEST_PATIENCE, 2 * patience) if quiet.cancelled_caught else FIRST_PATIENCE

@@ -4,7 +4,9 @@ import sys
 
 
 def refuse_to_compile_routes():
-    sys.modules["tests.web.shared_routes"].deepcopy = None
+    shared = sys.modules["tests.web.shared_routes"]
+    assert shared.MAPS
+    shared.deepcopy = None
 
 
 async def test_a_daemon_finds_its_routes_compiled(world):

@@ -273,7 +273,7 @@ class World:
         def said(lines: list[Json]) -> bool:
             return any(line["event"] == event and about in line["message"] for line in lines)
 
-        await self.when(partial(self.activity, operation), said, pause=0.1)
+        await self.when(partial(self.activity, operation), said)
 
     @property
     def database(self) -> Path:

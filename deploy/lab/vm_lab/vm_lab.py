@@ -177,7 +177,7 @@ class VmLab:
         return await self._when(partial(self.operation, operation), lambda now: not now["active"])
 
     async def _when(self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool]) -> T:
-        return await when(self.directory / "state", look, right, pause=0.2)
+        return await when(self.directory / "state", look, right)
 
 
 @asynccontextmanager

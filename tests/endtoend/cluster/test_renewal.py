@@ -42,7 +42,7 @@ async def test_three_members_are_renewed(tmp_path: Path) -> None:
         checked = await world.call("POST", f"{RENEWAL}?dry_run=true", {})
         assert [one["hostname"] for one in checked["hosts"]] == ["pve2", "pve3", "pve4"]
         await world.call("POST", RENEWAL, {}, expect=202)
-        await world.until(hosts[0], "installing")
+        await world.until(hosts[0], "installing", "installed", "first_boot")
         await world.restart_killed()
 
         # The second one fails, because an operator cancels it.
