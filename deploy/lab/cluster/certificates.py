@@ -73,9 +73,9 @@ def _describe(pem: bytes) -> Mapping[str, object]:
     key = certificate.public_key()
     assert isinstance(key, ec.EllipticCurvePublicKey)  # this module makes no others
     try:
-        names = certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value
+        names = list(certificate.extensions.get_extension_for_class(x509.SubjectAlternativeName).value)
     except x509.ExtensionNotFound:
-        names = x509.SubjectAlternativeName([])
+        names = []
     return {
         "fingerprint": fingerprint_of(certificate.public_bytes(serialization.Encoding.DER)),
         "subject": _slashed(certificate.subject),
