@@ -44,6 +44,7 @@ from provd.store.retry import until_available
 from provd.store.run_marker import Doubt, RunMarker, runtime_dir
 from provd.system import certificate, local_socket, systemd
 from provd.system.http_client import open_client
+from provd.system.runtime import REAL, Runtime
 from provd.web import extension
 from provd.web.app import create_app
 from provd.web.daemon_parts import Parts
@@ -74,8 +75,9 @@ class Listeners:
     commands: socket
 
 
-async def run(config: Config, environ: Mapping[str, str] = os.environ) -> None:
+async def run(config: Config, environ: Mapping[str, str] = os.environ, runtime: Runtime = REAL) -> None:
     """Serve until SIGTERM or SIGINT. Raises `ProvdError` if it cannot start."""
+    runtime.install()
     # Every connection and transfer needs a file descriptor. The usual soft limit is 1024.
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
@@ -93,13 +95,15 @@ async def run(config: Config, environ: Mapping[str, str] = os.environ) -> None:
             if swap.finish(config.paths):
                 log.info("starting with the state of a recovered copy")
                 config = with_stored(config, environ)
-            if (changed := await run_parts(config, environ, listeners)) is None:
+            if (changed := await run_parts(config, environ, listeners, runtime)) is None:
                 break
             config = changed
     log.info("stopped; running operations resume at the next start")
 
 
-async def run_parts(config: Config, environ: Mapping[str, str], listeners: Listeners) -> Config | None:
+async def run_parts(
+    config: Config, environ: Mapping[str, str], listeners: Listeners, runtime: Runtime
+) -> Config | None:
     """Serve until a signal stops provd, or return the configuration for which the parts are built again."""
     changed = None
     spool.DIRECTORY.set(config.paths.state_dir)
@@ -110,11 +114,11 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         fingerprint = certificate.fingerprint(served_certificate(config).read_bytes())
         config = evolve(config, certificate_fingerprint=fingerprint)
     async with open_parts(config, environ) as parts, trio.open_nursery() as services:
-        trio.lowlevel.add_instrument(parts.loop_delay)
+        services.start_soon(parts.loop_delay.measure)
         add_duties(parts, https_expiry(config))
         # Every task runs in one of these, so that only a failure to start ends the daemon.
         running, serving = partial(keep_running, parts.fleet), partial(keep_serving, parts.fleet)
-        await services.start(stop_on_signal, services.cancel_scope, parts)
+        await services.start(stop_on_signal, runtime, services.cancel_scope, parts)
         watch_types = partial(parts.server_types.watch, partial(report_server_types, parts))
         await services.start(serving, "the watch of server-types.yaml", watch_types)
         await first_access.accept_environment_token(parts.fleet, environ)
@@ -168,7 +172,6 @@ async def run_parts(config: Config, environ: Mapping[str, str], listeners: Liste
         changed = await keep_running(parts.fleet, "the watch of the settings", due)
         await trio.lowlevel.checkpoint_if_cancelled()  # A signal to stop wins.
         log.info("applying the changed settings: %s", ", ".join(parts.settings.pending) or "all")
-        trio.lowlevel.remove_instrument(parts.loop_delay)
         services.cancel_scope.cancel(reason="the settings changed")
     return changed
 
@@ -291,13 +294,14 @@ async def prune(parts: Parts) -> None:
 
 
 async def stop_on_signal(
+    runtime: Runtime,
     everything: trio.CancelScope,
     parts: Parts,
     *,
     task_status: trio.TaskStatus[None] = trio.TASK_STATUS_IGNORED,
 ) -> None:
     """SIGTERM and SIGINT stop the daemon; SIGHUP reloads server-types.yaml."""
-    with trio.open_signal_receiver(signal.SIGTERM, signal.SIGINT, signal.SIGHUP) as signals:
+    with runtime.open_signal_receiver(signal.SIGTERM, signal.SIGINT, signal.SIGHUP) as signals:
         task_status.started()
         async for number in signals:
             if number == signal.SIGHUP:

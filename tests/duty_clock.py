@@ -6,7 +6,7 @@ import pytest
 import trio
 from trio.testing import wait_all_tasks_blocked
 
-from provd.store import database
+from provd.system.clock import SYSTEM_CLOCK
 
 
 class Clock(trio.abc.Clock):
@@ -40,15 +40,11 @@ def clock(mock_clock, monkeypatch):
     """The work of threads runs in the event loop, so no time passes meanwhile. It still needs a token."""
     clock = Clock(mock_clock)
 
-    class MockDatetime(datetime):
-        fromisoformat = datetime.fromisoformat
-        now = staticmethod(lambda _: clock.now())
-
     async def run_here(work, *arguments, limiter=None, **_):
         async with limiter or trio.to_thread.current_default_thread_limiter():
             return work(*arguments)
 
-    monkeypatch.setattr(database, "datetime", MockDatetime)
+    monkeypatch.setattr(SYSTEM_CLOCK, "time", lambda: clock.now().timestamp())
     monkeypatch.setattr(trio.to_thread, "run_sync", run_here)
     monkeypatch.setattr(trio.from_thread, "check_cancelled", lambda: None)
     return clock

@@ -2,7 +2,6 @@
 
 import os
 from contextlib import suppress
-from datetime import UTC, datetime
 from pathlib import Path
 
 import click
@@ -13,6 +12,7 @@ from provd.cli.output import confirm, output_option, print_checks, print_json, y
 from provd.cli.output_file import FILE, STDOUT, default_file, described, writing
 from provd.deprecated.fields import findings
 from provd.domain.errors import ConfigError
+from provd.system import clock
 from provd.web.report import FILE_NAME
 
 REPORT_SECONDS = 60.0
@@ -89,7 +89,7 @@ def report(client: Client, operation: str | None, output: Path | None, yes: bool
     OPERATION is a number, or the name of a host for its latest one. The default is the newest that failed,
     else the newest. If provd does not run, the file has what can be read without it.
     """
-    file = output or default_file(FILE_NAME.format(datetime.now(UTC)))
+    file = output or default_file(FILE_NAME.format(clock.now()))
     to_stdout = file == STDOUT
     if overwrites := not to_stdout and os.path.lexists(file):
         if file.is_symlink() or not file.is_file():

@@ -12,6 +12,7 @@ from provd.cli.client import Client, Json
 from provd.cli.errors import Failed, NotAccepted, Unreachable
 from provd.cli.words import title_of
 from provd.domain.text.wording import capitalized
+from provd.system import clock
 
 RETRY_SECONDS = 1.0
 PATIENCE_SECONDS = 300.0
@@ -47,7 +48,7 @@ def follow(client: Client, operation_id: int, after: int = 0) -> Iterator[list[J
         if not is_reported:
             click.echo("The connection to provd was lost. Waiting for it…", err=True)
             is_reported = True
-        time.sleep(RETRY_SECONDS)
+        clock.sleep(RETRY_SECONDS)
 
 
 def log_after(client: Client, operation_id: int, after: int) -> list[Json]:

@@ -1,7 +1,6 @@
 """`provd image`: the images and tools. Files are uploaded, so that provd needs no access to them."""
 
 import sys
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -16,6 +15,7 @@ from provd.domain.installation.products import Product
 from provd.domain.machines.processors import Processor
 from provd.domain.text.wording import duration, size
 from provd.images.import_progress import Progress
+from provd.system import clock
 
 if TYPE_CHECKING:
     from rich.table import Table
@@ -184,7 +184,7 @@ def finish_job(client: Client, job_id: int, title: str) -> Json:
         job: Json
         while (job := client.get(f"/api/images/jobs/{job_id}"))["state"] == "running":
             progress.at(job["done"], job["total"])
-            time.sleep(POLL_SECONDS)
+            clock.sleep(POLL_SECONDS)
     if job["state"] != "done":
         raise Failed(job["detail"] or job["state"])
     return job

@@ -5,7 +5,6 @@ import json
 import socket
 import ssl
 import sys
-import time
 from contextlib import suppress
 from hashlib import sha256
 from urllib.parse import urlsplit
@@ -17,6 +16,7 @@ from provd.cli.errors import Failed, Unreachable, WrongUse
 from provd.cli.output import confirm, yes_option
 from provd.cli.output_file import writing
 from provd.domain.errors import Invalid
+from provd.system import clock
 
 POLL_SECONDS = 1.0
 
@@ -97,7 +97,7 @@ def ask_for_token(client: Client, url: str) -> str:
         found = client.post("/api/logins/token", {"secret": wanted["secret"]})
         if found["token"] is not None:
             return str(found["token"])
-        time.sleep(POLL_SECONDS)
+        clock.sleep(POLL_SECONDS)
 
 
 def save(saved: Json) -> None:

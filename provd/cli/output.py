@@ -6,7 +6,7 @@ import shutil
 import sys
 import textwrap
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from datetime import UTC, datetime
+from datetime import datetime
 from typing import IO, Any, TypeVar
 
 import click
@@ -16,6 +16,7 @@ from provd.cli.client import Client
 from provd.cli.errors import WrongUse
 from provd.domain.text.labels import check_words
 from provd.domain.text.wording import duration
+from provd.system import clock
 from provd.system.small_files import LARGEST_CREDENTIAL, decode_text
 
 Command = TypeVar("Command", bound=Callable[..., Any])
@@ -146,7 +147,7 @@ def age(at: str | None) -> str:
     """`3 min ago`"""
     if at is None:
         return "never"
-    return f"{duration(max(0, (datetime.now(UTC) - datetime.fromisoformat(at)).total_seconds()))} ago"
+    return f"{duration(max(0, (clock.now() - datetime.fromisoformat(at)).total_seconds()))} ago"
 
 
 def minute(at: str | None) -> str:

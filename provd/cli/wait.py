@@ -1,7 +1,6 @@
 """`--wait`: shows the steps of an operation until it ends."""
 
 import sys
-import time
 from contextlib import suppress
 
 import click
@@ -16,6 +15,7 @@ from provd.cli.errors import EXIT_INTERRUPTED, Failed, Unreachable
 from provd.cli.follow import follow, print_lines, seconds_of
 from provd.cli.words import guest_progress, title_of
 from provd.domain.text.wording import capitalized, duration
+from provd.system import clock
 
 SYMBOLS = {"done": ("✓", "green"), "stopped": ("✗", "red"), "ahead": ("·", "dim")}
 STAGES = {"waiting": "dim", "done": "green", "failed": "red", "interrupted": "yellow"}
@@ -48,7 +48,7 @@ class Steps:
         for step in self.steps:
             symbol, style = SYMBOLS.get(step["place"], ("", "bold"))
             spins = step["place"] == "here"
-            until = seconds_of(step["until"]) if step["until"] else time.time()
+            until = seconds_of(step["until"]) if step["until"] else clock.time()
             took = duration(max(0, until - seconds_of(step["since"]))) if step["since"] else ""
             grid.add_row(self._spinner if spins else Text(symbol, style), Text(step["title"], style), took)
             for one in step.get("steps", ()):  # An older daemon sends none.

@@ -3,7 +3,6 @@
 import errno
 import os
 from collections.abc import Awaitable, Callable, Collection, Iterable, Mapping, Sequence
-from datetime import UTC, datetime
 from functools import partial
 from ipaddress import IPv4Address
 from pathlib import Path
@@ -24,6 +23,7 @@ from provd.domain.errors import ConfigError
 from provd.netboot import interfaces
 from provd.netboot.dhcp import probe
 from provd.netboot.ipxe.loaders import load_loaders
+from provd.system import clock
 from provd.system.threads import lane
 
 T = TypeVar("T")
@@ -284,4 +284,4 @@ async def check_image_url(environment: Environment) -> Iterable[Check]:
 
 
 async def check_cluster(config: Config) -> Iterable[Check]:
-    return await addresses.check_member(config.proxmox, datetime.now(UTC))
+    return await addresses.check_member(config.proxmox, clock.now())

@@ -1,7 +1,7 @@
 """The doctor inside the daemon: runs the checks one at a time, rate limited, and keeps the last report."""
 
 from collections.abc import Callable, Mapping, Sequence
-from datetime import UTC, datetime, timedelta
+from datetime import datetime, timedelta
 from functools import partial
 from ipaddress import IPv4Address, IPv4Network
 from urllib.parse import urlsplit
@@ -20,6 +20,7 @@ from provd.domain.errors import ConfigError, Conflict, Refused
 from provd.domain.machines.architectures import Architecture
 from provd.netboot.ipxe.loaders import Loaders, load_loaders
 from provd.netboot.power.control import PowerControl
+from provd.system import clock
 
 PAUSE = 10.0
 """Seconds between two runs: each sends broadcasts to the LAN."""
@@ -95,7 +96,7 @@ class Doctor:
         """The last report if it is recent. Otherwise one without test packet and power drivers."""
         async with self._passive_lock:
             for report in (self.last, self._passive):
-                if report is not None and abs(datetime.now(UTC) - report.at) < RECENT:
+                if report is not None and abs(clock.now() - report.at) < RECENT:
                     return report
             self._passive = await self._run(None, ())
             return self._passive
@@ -105,7 +106,7 @@ class Doctor:
         checks = await examine(
             config, self._environ, images=self._images, listening=listening, in_daemon=True, more=more
         )
-        return Report(datetime.now(UTC), checks)
+        return Report(clock.now(), checks)
 
     async def snippets(self) -> Sequence[Snippet]:
         return await in_thread(router_snippets, self._config, self._loaders, self._loader_url())

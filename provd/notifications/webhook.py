@@ -4,10 +4,10 @@ import base64
 import binascii
 import hashlib
 import hmac
-import time
 
 from provd.domain.errors import Invalid, NotificationFailed
 from provd.domain.text.secrets import Secret, without
+from provd.system import clock
 from provd.system.http_client import AsyncClient, HTTPError, InvalidURL, describe_failure
 
 PREFIX = "whsec_"
@@ -34,7 +34,7 @@ def signature(key: bytes, message_id: str, timestamp: int, body: bytes) -> str:
 
 async def send(client: AsyncClient, url: Secret, key: bytes, message_id: str, body: bytes) -> None:
     """A repeated message has the same id, so that the receiver can ignore it. Raises `NotificationFailed`."""
-    timestamp = int(time.time())
+    timestamp = int(clock.time())
     headers = {
         "Content-Type": "application/json",
         "webhook-id": message_id,

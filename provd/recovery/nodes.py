@@ -19,7 +19,6 @@ from provd.domain.text.wording import size
 from provd.profile.restore.stock import COPIES
 from provd.recovery.copy_file import HEAD, HEAD_BYTES, is_copy
 from provd.system.ssh import Session
-from provd.system.ssh_stream import open_stream
 
 T = TypeVar("T")
 OpenNode = Callable[[str], AbstractAsyncContextManager[Session]]
@@ -109,7 +108,7 @@ async def fetch_copy(session: Session, name: str, length: int, target: Path) -> 
     """Also raises `OSError`."""
     async with (
         await trio.open_file(target, "wb") as file,
-        open_stream(session, _command("read", name)) as out,
+        session.open_stream(_command("read", name)) as out,
     ):
         while piece := await out.receive():
             if (length := length - len(piece)) < 0:

@@ -25,6 +25,7 @@ from attrs import define, field
 from provd.domain.errors import StoreDamaged, StoreError, StoreUnavailable
 from provd.store.backup import back_up
 from provd.store.change_signal import ChangeSignal
+from provd.system import clock
 
 T = TypeVar("T")
 P = ParamSpec("P")
@@ -372,7 +373,7 @@ def optional_moment(text: str | None) -> datetime | None:
 
 def now() -> datetime:
     """The current time in UTC, with the precision of the database."""
-    return moment(timestamp(datetime.now(UTC)))
+    return moment(timestamp(clock.now()))
 
 
 def _data_version(db: Db) -> int:

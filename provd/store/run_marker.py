@@ -13,7 +13,6 @@ has the clock of its node, so provd can tell how old this note is. Other machine
 import json
 import logging
 import os
-import time
 from collections.abc import Awaitable, Callable, Mapping
 from contextlib import suppress
 from hashlib import sha256
@@ -29,6 +28,8 @@ from provd.domain.text.wording import duration
 from provd.store import activity
 from provd.store.change_signal import ChangeSignal
 from provd.store.database import Store, now, timestamp
+from provd.system import clock
+from provd.system.clock import boot_seconds
 from provd.system.files import sync_path
 
 log = logging.getLogger("provd.store")
@@ -49,11 +50,6 @@ def runtime_dir(environ: Mapping[str, str]) -> Path:
     if given := environ.get("RUNTIME_DIRECTORY"):
         return Path(given.partition(":")[0])
     return SHARED_MEMORY / f"provd-{os.geteuid()}"
-
-
-def boot_seconds() -> float:
-    """Since the machine was started, including the time in which it slept."""
-    return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
 @frozen
@@ -103,7 +99,7 @@ class RunMarker:
             # From now on, a copy of the state directory has no note.
             self._note.unlink()
             sync_path(self._note.parent)
-            absent, stopped = time.time() - last["time"], last["stopped"]
+            absent, stopped = clock.time() - last["time"], last["stopped"]
             recent = -CLOCK_TOLERANCE.total_seconds() <= absent <= LONGEST_ABSENCE
             trusted = CONTAINER.exists() and recent and self._has(last["row"], last["at"])
         except (OSError, ValueError, LookupError, TypeError):
@@ -127,7 +123,7 @@ class RunMarker:
 
     def _write_note(self, *, stopped: bool = False) -> None:
         if CONTAINER.exists():
-            self._write(self._note, {**self._last, "time": time.time(), "stopped": stopped})
+            self._write(self._note, {**self._last, "time": clock.time(), "stopped": stopped})
 
     def _write(self, path: Path, content: Mapping[str, object]) -> None:
         new = path.with_suffix(".new")
@@ -145,7 +141,7 @@ class RunMarker:
 
     async def serve(self, change_signal: ChangeSignal, on_doubt: Callable[[str], Awaitable[None]]) -> None:
         """Save each change. Calls `on_doubt` if the clock jumps, as after the rollback of a running VM."""
-        offset = time.time() - boot_seconds()
+        offset = clock.time() - boot_seconds()
         next_note = boot_seconds()
         try:
             while True:
@@ -156,7 +152,7 @@ class RunMarker:
                     next_note = boot_seconds() + NOTE_SECONDS
                 with trio.move_on_after(SAVE_SECONDS):
                     await changed.wait()
-                before, offset = offset, time.time() - boot_seconds()
+                before, offset = offset, clock.time() - boot_seconds()
                 if abs(offset - before) > CLOCK_TOLERANCE.total_seconds():
                     await on_doubt(f"the clock of provd's machine jumped by {duration(abs(offset - before))}")
         except trio.Cancelled:

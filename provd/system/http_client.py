@@ -9,7 +9,8 @@ import hmac
 import os
 import socket
 import ssl
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
+from contextvars import ContextVar
 from typing import cast
 
 from httpx import (
@@ -91,12 +92,19 @@ def open_client(*, fingerprint: str | None = None, legacy_tls: bool = False) -> 
     `legacy_tls` is for the firmware of power devices. Intel AMT lacks secure renegotiation (RFC 5746), and
     its older versions have only RSA key exchange, which most builds of Python leave out.
     """
-    transport: AsyncBaseTransport
-    if fingerprint is None:
-        transport = _SystemTrust(legacy_tls=legacy_tls)
-    else:
-        transport = _open_transport(pinned_context(fingerprint), legacy_tls=legacy_tls)
+    transport = OPEN_TRANSPORT.get()(fingerprint, legacy_tls)
     return AsyncClient(transport=transport, timeout=TIMEOUT, follow_redirects=False, trust_env=False)
+
+
+def open_transport(fingerprint: str | None, legacy_tls: bool) -> AsyncBaseTransport:
+    """Return the transport of `open_client` that uses the real network."""
+    if fingerprint is None:
+        return _SystemTrust(legacy_tls=legacy_tls)
+    return _open_transport(pinned_context(fingerprint), legacy_tls=legacy_tls)
+
+
+TransportOpener = Callable[[str | None, bool], AsyncBaseTransport]
+OPEN_TRANSPORT = ContextVar[TransportOpener]("open_transport", default=open_transport)
 
 
 def _open_transport(verify: ssl.SSLContext, *, legacy_tls: bool) -> AsyncHTTPTransport:

@@ -23,6 +23,14 @@ class LoopDelay(trio.abc.Instrument):
         self._clock = clock
         self._began: float | None = None
 
+    async def measure(self) -> None:
+        """Count the turns of the running loop until cancelled."""
+        trio.lowlevel.add_instrument(self)
+        try:
+            await trio.sleep_forever()
+        finally:
+            trio.lowlevel.remove_instrument(self)
+
     def after_io_wait(self, timeout: float) -> None:
         self._began = self._clock()
 

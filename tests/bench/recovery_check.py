@@ -31,14 +31,14 @@ GUESTS_PER_NODE = 10
 def instrument(log):
     """Runs in the process of the daemon. `log` gets the number of opened backups for each SSH command."""
     from provd.forecast import service
-    from provd.system.ssh import Session
+    from provd.system.paramiko_session import ParamikoSession
 
-    async def run(session, command, *arguments, real=Session.run, **more):
+    async def run(session, command, *arguments, real=ParamikoSession.run, **more):
         with log.open("a") as file:
             print(command.count("extractconfig"), file=file)
         return await real(session, command, *arguments, **more)
 
-    Session.run, service.PAUSE_SECONDS = run, 86400
+    ParamikoSession.run, service.PAUSE_SECONDS = run, 86400
 
 
 def used_by(pid):

@@ -21,14 +21,14 @@ from endtoend.recovery.test_rescue_path import container, died_with, rescue, sha
 
 def instrument(log):
     """Runs in the process of the daemon. `log` gets its processor time at each SSH command."""
-    from provd.system.ssh import Session
+    from provd.system.paramiko_session import ParamikoSession
 
-    async def run(*arguments, real=Session.run, **more):
+    async def run(*arguments, real=ParamikoSession.run, **more):
         with log.open("a") as file:
             print(time.process_time(), file=file)
         return await real(*arguments, **more)
 
-    Session.run = run
+    ParamikoSession.run = run
 
 
 async def measure(directory, count):

@@ -21,10 +21,10 @@ from hypothesis import strategies as st
 
 from deploy.lab.homelab import free_port
 from provd.domain.errors import HostKeyMismatch, SshFailed
-from provd.system import ssh
+from provd.system import paramiko_session, ssh
 from provd.system.keys import KeyPair
+from provd.system.paramiko_session import ParamikoSession
 from provd.system.ssh import AuthRefused, Completed, Session, connect, learn_host_key
-from provd.system.ssh_stream import open_stream
 from timeouts import TIMEOUT
 
 SSHD = shutil.which("sshd", path="/usr/sbin:/usr/local/sbin:" + os.environ.get("PATH", ""))
@@ -216,7 +216,7 @@ async def test_reading_never_sends(sshd: Sshd) -> None:
     """Window updates are sent only after the limit, so that the event loop never blocks on the peer."""
     async with sshd.connect() as session:
         channel = await session.in_thread(lambda: session.start("true", b""))
-        assert channel.in_window_threshold > ssh.OUTPUT_LIMIT + ssh.CHUNK
+        assert channel.in_window_threshold > ssh.OUTPUT_LIMIT + paramiko_session.CHUNK
         await session.in_thread(channel.close)
 
 
@@ -309,13 +309,13 @@ async def test_connection_refused() -> None:
 
 async def test_cancelling_a_command_keeps_the_session(sshd: Sshd, monkeypatch: pytest.MonkeyPatch) -> None:
     """The next command uses the same connection, because the host has confirmed the start of this one."""
-    read, confirmed = Session.read, trio.Event()
+    read, confirmed = ParamikoSession.read, trio.Event()
 
     async def observed(*arguments: Any) -> tuple[bytes, bytes]:
         confirmed.set()
         return await read(*arguments)
 
-    monkeypatch.setattr(Session, "read", observed)
+    monkeypatch.setattr(ParamikoSession, "read", observed)
     async with sshd.connect() as session:
         with trio.fail_after(TIMEOUT), trio.CancelScope() as scope:
             async with trio.open_nursery() as nursery:
@@ -379,6 +379,14 @@ async def test_a_frozen_host_times_out(sshd: Sshd) -> None:
             assert scope.cancelled_caught
         finally:
             os.kill(process, signal.SIGKILL)
+
+
+async def test_a_session_responds_until_its_server_ends(sshd: Sshd) -> None:
+    async with sshd.connect() as session:
+        assert await session.responds()
+        with pytest.raises(SshFailed):
+            await session.run("kill -9 $PPID; sleep 5")
+        assert not await session.responds()
 
 
 async def test_errors_of_the_caller_are_not_wrapped(sshd: Sshd) -> None:
@@ -460,7 +468,7 @@ async def test_reading_a_host_key_can_be_cancelled(sends: tuple[bytes, ...]) -> 
 
 async def test_a_stream_carries_more_than_all_windows_in_both_directions(sshd: Sshd) -> None:
     sent, received = os.urandom(12 << 20), bytearray()
-    async with sshd.connect() as session, open_stream(session, "cat; echo why >&2; exit 3", sent) as stream:
+    async with sshd.connect() as session, session.open_stream("cat; echo why >&2; exit 3", sent) as stream:
         while piece := await stream.receive():
             received += piece
         assert await stream.result() == Completed(3, "", "why\n")
@@ -471,7 +479,7 @@ async def test_an_endless_stream_waits_for_its_reader_and_ends_with_its_block(
     sshd: Sshd, tmp_path: Path
 ) -> None:
     async with sshd.connect() as session:
-        async with open_stream(session, f"yes; touch {tmp_path}/ended") as stream:
+        async with session.open_stream(f"yes; touch {tmp_path}/ended") as stream:
             assert (await stream.receive()).startswith(b"y\n")
             await session.run("head -c 50M /dev/zero | cksum")
             assert await stream.receive()  # It fails if the host has sent much more than the window.
@@ -480,11 +488,11 @@ async def test_an_endless_stream_waits_for_its_reader_and_ends_with_its_block(
 
 async def test_a_stream_can_be_cancelled_and_fails_if_the_command_is_killed(sshd: Sshd) -> None:
     async with sshd.connect() as session:
-        async with open_stream(session, "kill -9 $$") as stream:
+        async with session.open_stream("kill -9 $$") as stream:
             assert await stream.receive() == b""
             with pytest.raises(SshFailed, match="killed"):
                 await stream.result()
-        async with open_stream(session, "sleep 5") as stream, trio.open_nursery() as nursery:
+        async with session.open_stream("sleep 5") as stream, trio.open_nursery() as nursery:
             nursery.start_soon(stream.receive)
             await trio.testing.wait_all_tasks_blocked()
             nursery.cancel_scope.cancel()

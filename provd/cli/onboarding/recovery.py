@@ -25,6 +25,7 @@ from provd.cli.output_file import FILE, STDOUT, default_file, described, writing
 from provd.domain.errors import Invalid
 from provd.domain.text.secrets import Secret
 from provd.recovery.key import parse_recovery_key
+from provd.system import clock
 from provd.system.installation import log_command
 from provd.system.small_files import LARGEST_CREDENTIAL, decode_text, read_at_most
 
@@ -204,7 +205,7 @@ def take_over(client: Client, request: Json, login: Json) -> None:
     while (now := _status(client)) is None or now["recovered_at"] != done["recovered_at"]:
         if time.monotonic() > deadline:
             raise Failed(f"The copy is ready, but provd has not started with it. See `{log_command()}`")
-        time.sleep(0.2)
+        clock.sleep(0.2)
     click.echo(f"Recovered provd from the copy of {minute(done['taken_at'])} ({done['source']})", err=True)
     for note in done["notes"]:
         click.echo(f"- {note}", err=True)

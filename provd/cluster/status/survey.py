@@ -6,7 +6,6 @@ older release, or an offline node. It is then None, and `unseen` has the reason.
 
 from collections.abc import Awaitable, Callable, Collection, Mapping
 from contextlib import suppress
-from datetime import UTC, datetime
 from functools import partial
 from typing import Any, TypeVar
 from urllib.parse import quote
@@ -33,6 +32,7 @@ from provd.domain.cluster.cluster import (
 from provd.domain.errors import ClusterFailed
 from provd.domain.machines.hardware import Disk
 from provd.domain.machines.processors import BY_UNAME, Processor
+from provd.system import clock
 
 T = TypeVar("T")
 
@@ -98,7 +98,7 @@ async def survey(
         releases, processors = dict(kept.releases), dict(kept.processors)
         ceph = CephNodes(kept.ceph_nodes) if kept.ceph_nodes is not None else None
     return Survey(
-        at=datetime.now(UTC),
+        at=clock.now(),
         asked=f"{member.node_name} ({member.name.rpartition(':')[0]})",
         release=release,
         cluster=cluster,

@@ -31,8 +31,7 @@ from provd.store import archives, content, hosts
 from provd.store.content import Reader, Writer
 from provd.store.database import Db, Store, now
 from provd.system.keys import Seal
-from provd.system.ssh import Completed, Session
-from provd.system.ssh_stream import OutputStream, open_stream
+from provd.system.ssh import Completed, OutputStream, Session
 
 RESERVE = 2 << 30
 """The bytes of provd's disk that archives leave free: enough for a new image and a copy of the database."""
@@ -101,7 +100,7 @@ class Archives:
             at = await _later_clock(session)
             with archives.open_archives(self.path) as store:
                 await content.sweep(store, self.seal, archives.trees)
-                async with open_stream(session, command, paths) as stream:
+                async with session.open_stream(command, paths) as stream:
                     entries = chosen.of(Incoming(_Transfer(stream, report).receive))
                     writer = Writer(store, self.seal, self._require_space)
                     tree = await trio.to_thread.run_sync(trees.write, writer, entries, limiter=READERS)

@@ -25,6 +25,7 @@ from provd.profile.saved.upkeep import Upkeep, confirmed_time
 from provd.store import hosts, operations
 from provd.store.database import now, open_store
 from provd.store.duties.running import run_duty
+from provd.system.paramiko_session import ParamikoSession
 from system.test_ssh import eventually
 from system.test_ssh import sshd as sshd
 from web.conftest import parts as parts
@@ -101,8 +102,10 @@ async def test_files_beneath_a_mount_are_archived_beside_those_on_it(member, mon
     tree = "run/provd-hidden/mnt/my %nas.hidden/"
     assert covered.sizes(system) == {tree: 7, f"{tree}dump/large": stock.LARGE}
 
-    member.prefix, open_stream = "", module.open_stream
-    monkeypatch.setattr(module, "open_stream", lambda way, text, data: open_stream(way, mounted(text), data))
+    member.prefix, open_stream = "", ParamikoSession.open_stream
+    monkeypatch.setattr(
+        ParamikoSession, "open_stream", lambda way, text, data: open_stream(way, mounted(text), data)
+    )
     taken = await member.take(tree, "mnt/my %nas/", apart=stock.apart_from_trees(system))
     found = {path: one.content for path, one in (await member.entries(taken)).items() if not one.is_directory}
     assert found == {f"{tree}notes": b"beneath", "mnt/my %nas/notes": b"on\n"}
