@@ -32,43 +32,7 @@ digest() { grep -E '^(Inst|Remv) ' | cut -d ' ' -f 1-4 | sort | cksum | tr ' ' -
 
 LIST_INSTALLED = files(__package__).joinpath("result/installed.sh").read_text()
 
-# Each line begins with the name of a fact. The last one proves that nothing is missing.
-_READ = """\
-say() { sed "s/^/$1 /"; }
-errors() { printf '%s\\n' "$2" | grep -E '^(E|Error): ' | say "$1"; echo "$1 apt-get failed"; }
-if [ -n "$1" ]; then
-    tries=30
-    until said="$(apt-get -q -o APT::Update::Error-Mode=any update 2>&1)"; do
-        case "$said" in *"Could not get lock"*) tries=$((tries - 1));; *) tries=0;; esac
-        [ "$tries" -gt 0 ] || { errors repository_error "$said"; break; }
-        sleep 2
-    done
-fi
-if said="$(planned -q -s dist-upgrade 2>&1)"; then
-    printf '%s\\n' "$said" | grep -E '^(Inst|Remv) | not upgraded\\.$' | say plan
-    printf '%s\\n' "$said" | digest | say digest
-    said="$(planned -q -y --print-uris dist-upgrade 2>&1)" || errors apt_error "$said"
-    printf '%s\\n' "$said" | grep -E '^(Need to get|After this operation)' | say size
-else
-    errors apt_error "$said"
-fi
-said="$(dpkg --audit 2>&1)" || [ $? = 1 ] || echo "apt_error dpkg --audit failed"
-printf '%s\\n' "$said" | sed -n 's/^ \\([^ ][^ ]*\\).*/unfinished \\1/p'
-apt-get indextargets --no-release-info --format '$(COMPONENT)' | sort -u | say component
-apt-get indextargets --no-release-info --format '$(RELEASE) $(SITE)' | sort -u | say suite
-sed -n 's/^VERSION_CODENAME=/codename /p' "$r/etc/os-release" 2>/dev/null | tr -d '"'
-for path in /usr /var/cache/apt/archives /boot; do
-    [ ! -d "$r$path" ] || stat -f -c "space $path %i %a %S" "$r$path"
-done
-kernel="$(running_kernel)" || exit
-echo "kernel $kernel"
-boot_choice | cut -d ' ' -f 1,2 | say choice
-for uuid in $(boot_partitions); do on_partition "$uuid" stat -f -c "partition $uuid %i %a %S" .; done
-stat -L -c 'kernel_file %s' "$r/boot/vmlinuz-$kernel" "$r/boot/initrd.img-$kernel" 2>/dev/null
-[ ! -e "$r/run/reboot-required" ] && [ ! -e "$r/run/provd-restart-wanted" ] || echo restart
-! runs_ceph || echo ceph
-echo end
-"""
+_READ = files(__package__).joinpath("pending.sh").read_text()
 
 # The lock is held until the status is written. apt does not inherit it, because daemons would keep it.
 _INSTALL = f"""\

@@ -31,7 +31,10 @@ LIST_VERSIONS = f"""\
 list_versions() {{
     cd "$PROVD_ROOT" && {{
         awk '$1 == "Package:" {{ name = $2 }} $1 == "Version:" {{ print name, $2 }}' {STATUS}
-        ls boot | sed -n 's/^vmlinuz-\\(.*\\)-pve$/proxmox-kernel-\\1-pve-signed \\1/p'
+        for file in boot/vmlinuz-*-pve; do
+            release="${{file#*-}}"
+            [ ! -e "$file" ] || echo "proxmox-kernel-$release-signed ${{release%-pve}}"
+        done
         grep -r . {OTHERS} | sed 's|.*/||; s/:/ /'
     }} 2>/dev/null | awk '!seen[$1]++ {{ print "package installed", $1, "all", $2 }}'
 }}
@@ -42,8 +45,11 @@ APT_GET = f"""\
 {kernels.INSTALL_KERNEL}offer="$PROVD_ROOT/{OFFER}"
 plan() {{
     echo "Reading package lists..."
-    set -- $(for verb in Inst Remv; do cat "$offer/plan" 2>/dev/null | grep -c "^$verb"; done)
-    echo "$1 upgraded, 0 newly installed, $2 to remove and 0 not upgraded."
+    upgraded=0 removed=0
+    [ ! -e "$offer/plan" ] || while read -r verb _; do
+        case "$verb" in Inst) upgraded=$((upgraded + 1));; Remv) removed=$((removed + 1));; esac
+    done <"$offer/plan"
+    echo "$upgraded upgraded, 0 newly installed, $removed to remove and 0 not upgraded."
 }}
 status="$PROVD_ROOT/{STATUS}" repository="$PROVD_ROOT/{REPOSITORY}" others="$PROVD_ROOT/{OTHERS}"
 fetch() {{
@@ -66,7 +72,9 @@ case " $* " in
         [ ! -e "$offer/failure" ] || {{ cat "$offer/failure" >&2; exit 100; }}
         [ ! -e "$repository" ] || [ -s "$offer/plan" ] || fetch
         exit;;
-    *" indextargets "*COMPONENT*) echo pve-no-subscription; exit;;
+    *" indextargets "*COMPONENT*)
+        for format; do :; done
+        echo "${{format%%\\$*}}pve-no-subscription"; exit;;
     *" check "*)
         [ ! -e "$PROVD_ROOT/run/dpkg-runs" ] && exit
         echo "E: Could not get lock /var/lib/dpkg/lock-frontend. It is held by process 812 (apt-get)" >&2

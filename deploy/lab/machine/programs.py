@@ -49,8 +49,15 @@ _DPKG_QUERY = f"""\
 {LIST_VERSIONS}case "$*" in
     *"-f package "*) list_versions; exit;;
     *Conffiles*) exit;;
-    *Abbrev*) ls "$PROVD_ROOT/boot" | sed -n 's/^vmlinuz-\\(.*\\)/ii  proxmox-kernel-\\1-signed/p'; exit;;
-    *Package*) cd "$PROVD_ROOT/var/lib/dpkg/info" && ls | sed 's/\\.list$//'; exit;;
+    *Abbrev*)
+        for file in "$PROVD_ROOT"/boot/vmlinuz-*; do
+            [ ! -e "$file" ] || echo "ii  proxmox-kernel-${{file##*/vmlinuz-}}-signed"
+        done
+        exit;;
+    *Package*)
+        cd "$PROVD_ROOT/var/lib/dpkg/info" || exit
+        for file in *; do [ ! -e "$file" ] || echo "${{file%.list}}"; done
+        exit;;
 esac
 for name; do :; done
 [ -e "$PROVD_ROOT/var/lib/dpkg/info/$name.list" ] && printf installed && exit
@@ -63,7 +70,7 @@ _ZPOOL = """\
 [ "$1 $2" != "status -LP" ] || exec cat "$PROVD_ROOT/run/rpool"
 cd "$PROVD_ROOT/../disks" 2>/dev/null || exit 0
 imported="$PROVD_ROOT/var/lib/zfs/imported"
-mkdir -p "$imported"
+[ -d "$imported" ] || mkdir -p "$imported"
 for last; do :; done
 if [ "$1" = import ]; then
     shift
@@ -117,7 +124,7 @@ esac
 """
 _LSBLK = """\
 [ "$1" != --output-all ] || exit 0
-[ "$1" != -nrs ] || exec echo dm-1 lvm
+[ "$1" != -nrs ] || { echo dm-1 lvm; exit; }
 for last; do :; done
 slot="$(cat "$PROVD_ROOT/run/slots/${last#/dev/}")"
 disk="$PROVD_ROOT/../disks/$slot"

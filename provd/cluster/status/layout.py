@@ -50,8 +50,8 @@ partitions() {
         echo "${part##*/}" $extent
     done
 }
-line PARTITIONS partitions
-partitions >/dev/null || echo "UNREAD=cat /sys/class/block/*/size"
+extents="$(partitions)" || echo "UNREAD=cat /sys/class/block/*/size"
+field PARTITIONS "${extents:+$extents;}"
 case "$filesystem" in
     zfs)
         dataset="$(findmnt --noheadings --output SOURCE /)"

@@ -29,13 +29,21 @@ EFI_PARTITION = ("vfat", "", "")
 # cards. A line with UNREAD names a program that has failed.
 _DESCRIBE = """\
 r="${PROVD_ROOT:-}"
+# field KEY TEXT: prints the lines of the text as one value, with semicolons between them.
+field() {
+    printf '%s=' "$1"
+    printf %s "$2" | {
+        while IFS= read -r row; do printf '%s;' "$row"; done
+        printf '%s\\n' "$row"
+    }
+}
 for name in product_uuid product_name product_serial board_serial chassis_serial; do
-    printf '%s=%s\\n' "$name" "$(cat "$r/sys/class/dmi/id/$name" 2>/dev/null | tr '\\r\\n' '  ')"
+    printf '%s=%s\\n' "$name" "$(tr '\\r\\n' '  ' 2>/dev/null <"$r/sys/class/dmi/id/$name")"
 done
 records() {
     key=$1; shift
     said="$("$@")" || echo "UNREAD=$1"
-    printf '%s=%s\\n' "$key" "$(printf %s "$said" | tr '\\n' ';')"
+    field "$key" "$said"
 }
 records ROOT findmnt --noheadings --output SOURCE /
 if [ -e "$r/var/lib/vz/dump" ]; then

@@ -296,7 +296,7 @@ async def apply_sdn(run: Run) -> str:
 
 async def restore_services(run: Run, plan: Plan) -> str:
     """Restore what needs the cluster, or could have locked provd out at the restart."""
-    new = await read_settings(run, Detail.RESTORED)
+    new = await read_settings(run, Detail.UNITS)
     # A file that the cluster has kept may have been edited since.
     shared = _missing(plan, new, lambda path, topic: topic is Topic.NODE and path not in new.files)
     for path, entry in sorted(shared.items()):
@@ -307,7 +307,7 @@ async def restore_services(run: Run, plan: Plan) -> str:
         await run_script(run, _START, *units, *stopped)
     # The comparison reports it if the service that it needs does not run.
     names = _missing(plan, new, lambda path, _: path == network.RESOLV) if plan.has_late_name_server else {}
-    if names and not compare.stopped_units(plan, await read_settings(run, Detail.RESTORED)):
+    if names and not compare.stopped_units(plan, await read_settings(run, Detail.UNITS)):
         await _write(run, plan, names)
     if ssh := _missing(plan, new, lambda path, _: bool(SSHD_CONFIG.fullmatch(path))):
         await run_script(run, _BACK_UP, *ssh)

@@ -14,26 +14,40 @@ must() {
 # Without its module, ZFS has no pools, and its programs fail.
 zfs_fact() { if [ -e sys/module/zfs ]; then must "$@"; else (must "$@" 3>/dev/null); fi; }
 
+# Prints the first line of a file, and fails if there is none.
+value_of() {
+    value=
+    IFS= read -r value <"$1"
+    nonempty "$value"
+}
+
+host="$(hostname)"
 echo ssh >"$d/source"
 sed -n 's/^VERSION_CODENAME=//p' etc/os-release >"$d/release"
 cat proc/cmdline >"$d/cmdline"
-cat proc/sys/kernel/osrelease >"$d/kernel"
-next_kernel >"$d/next-kernel"
+value_of proc/sys/kernel/osrelease >"$d/kernel"
 
 must ../dpkg dpkg-query -W -f '${Package}\t${Architecture}\t${db:Status-Status}\t${db:Status-Want}\t${Version}\t${Priority}\t${Pre-Depends},${Depends}\t${Recommends}\n'
+# apt-mark would fail for any mistake in the settings of apt.
+[ ! -e var/lib/apt/extended_states ] || must ../marks cat var/lib/apt/extended_states
 : >"$d/installed"
-awk -F '\t' -v d="$d" 'NR == FNR { if ($1 == "dpkg") native = $2; next }
+awk -F '\t' -v d="$d" '
+    BEGIN {
+        while ((getline line <(d "/../marks")) > 0) {
+            split(line, word, " ")
+            if (word[1] == "Package:") name = word[2]
+            if (word[1] == "Auto-Installed:" && word[2] == 1) automatic[name]
+        }
+    }
+    NR == FNR { if ($1 == "dpkg") native = $2; next }
     { name = $2 == "all" || $2 == native ? $1 : $1 ":" $2 }
     $3 == "config-files" { print name >(d "/../removed") }
     $3 !~ /^(config-files|not-installed)$/ {
         print name "\t" $4 "\t" $5 "\t" $7 >(d "/packages")
         gsub(/\([^)]*\)|[,|]/, " ")
         print name, ($3 == "" ? "installed" : $3), ($6 == "" ? "optional" : $6), $7, $8 >(d "/installed")
-    }' "$d/../dpkg" "$d/../dpkg"
-# apt-mark would fail for any mistake in the settings of apt.
-[ ! -e var/lib/apt/extended_states ] || must ../marks cat var/lib/apt/extended_states
-awk '$1 == "Package:" { name = $2 } $1 == "Auto-Installed:" && $2 == 1 { print name }' "$d/../marks" >"$d/../automatic"
-cut -d ' ' -f 1 "$d/installed" | grep -vxFf "$d/../automatic" >"$d/wanted"
+        if (!(name in automatic)) print name
+    }' "$d/../dpkg" "$d/../dpkg" >"$d/wanted"
 list_drivers >"$d/drivers"
 
 zfs_fact zfs-pools zpool list -H -o name
@@ -51,10 +65,10 @@ ls sys/class/net >"$d/interfaces"
 for device in sys/class/net/*/device; do
     card="${device%/device}"
     [ ! -e "$device/driver/module" ] ||
-        echo "${card##*/} $(basename "$(readlink -f "$device/driver/module")") $(modules_for <"$device/modalias")" >>"$d/card-drivers"
+        echo "${card##*/} $(module_of "$device") $(modules_for <"$device/modalias")" >>"$d/card-drivers"
     [ ! -e "$card/wireless" ] || continue # The link files match only Ethernet.
-    if [ -e "$device" ] && [ ! -e "$device/physfn" ] && ! grep -qsx 1 "$card/addr_assign_type"; then
-        echo "${card##*/} $(cat "$card/bonding_slave/perm_hwaddr" || cat "$card/address")"
+    if [ -e "$device" ] && [ ! -e "$device/physfn" ] && [ "$(value_of "$card/addr_assign_type")" != 1 ]; then
+        echo "${card##*/} $(value_of "$card/bonding_slave/perm_hwaddr" || value_of "$card/address")"
     fi
 done >"$d/cards"
 
@@ -64,7 +78,7 @@ if runs_ceph; then # Every node has the program.
     must ../ceph ceph --version
     sed -n 's/.*) \([a-z]*\) .*/\1/p' "$d/../ceph" | grep . || { echo "ceph did not report its release" >&3; exit 1; }
     ls -d var/lib/ceph/m??/ceph-* | cut -d / -f 4,5 |
-        sed "s|/ceph-$(hostname)\$||; s|^mds/ceph-|mds.|; s|/.*||" | sort -u
+        sed "s|/ceph-$host\$||; s|^mds/ceph-|mds.|; s|/.*||" | sort -u
 fi >"$d/ceph"
 
 # Files of packages, except changed configuration files. Package sources are always saved.
@@ -75,23 +89,32 @@ must ../conffiles dpkg-query -W -f '${Conffiles}\n'
 } >"$d/defaults"
 md5sum --check "$d/defaults" >"$d/../checked" 2>"$d/../complaints"
 ! grep -E ': (Input/output error|Structure needs cleaning|Bad message)$' "$d/../complaints" >&3 || exit
-sed -n 's/: FAILED$//p' "$d/../checked" >"$d/../changed"
-sed -n 's/: FAILED open or read$//p' "$d/../checked" >"$d/deleted"
-{
-    sed -n 's/: OK$//p' "$d/../checked"
-    cat var/lib/dpkg/info/*.list | sed -E 's,^/(s?bin|lib)/,/usr/\1/,' |
-        grep -E '^/(etc|root|usr/(local|s?bin|libexec|lib/(systemd|udev|firmware)|share/(keyrings|kvm|perl5)))/' |
-        cut -c 2- | grep -vxFf "$d/../changed"
-} | grep -vE '^etc/(apt/sources\.list|default/grub$)' >"$d/packaged"
+: >"$d/deleted"
+cat var/lib/dpkg/info/*.list | awk -v d="$d" '
+    function packaged(path) { if (path !~ /^etc\/(apt\/sources\.list|default\/grub$)/) print path }
+    BEGIN {
+        while ((getline path <(d "/../checked")) > 0)
+            if (sub(/: OK$/, "", path)) packaged(path)
+            else if (sub(/: FAILED$/, "", path)) changed["/" path]
+            else if (sub(/: FAILED open or read$/, "", path)) print path >(d "/deleted")
+    }
+    /^\/(s?bin|lib)\// { $0 = "/usr" $0 }
+    /^\/(etc|root|usr\/(local|s?bin|libexec|lib\/(systemd|udev|firmware)|share\/(keyrings|kvm|perl5)))\// &&
+        !($0 in changed) { packaged(substr($0, 2)) }' >"$d/packaged"
 find etc root -xdev -maxdepth 4 -type f ! -newer etc/machine-id | head -n 20000 >"$d/older"
-node="etc/pve/nodes/$(hostname | cut -d . -f 1)"
+node="etc/pve/nodes/${host%%.*}"
 [ ! -d "$node" ] || must files find "$node" -ignore_readdir_race -maxdepth 1 -type f -printf '%s %p\0'
 
 case "$1" in running | restored)
+    next_kernel >"$d/next-kernel"
     ip -o address >"$d/addresses" || echo addresses >>"$d/unread"
     corosync-cfgtool -s >"$d/links" || grep -q LINK "$d/links" || [ ! -e etc/corosync/corosync.conf ] ||
         echo corosync >>"$d/unread"
     timeout 40 pvesm status >"$d/storages" || echo storages >>"$d/unread"
+    ;;
+esac
+
+case "$1" in running | restored | units)
     systemctl list-units --plain --no-legend --state=active --type=service,timer >"$d/units" || echo units >>"$d/unread"
     # It also ends with status 1 if no unit is disabled, but then says nothing.
     systemctl list-unit-files --no-legend --state=disabled --type=service,timer,socket >"$d/disabled" 2>"$d/../error" ||
@@ -111,7 +134,7 @@ case "$1" in running | sizes)
     paste - - - <var/lib/dpkg/diversions | awk -F '\t' '$3 == ":" { print $1; print $2 }' >"$d/diversions"
     cut -d ' ' -f 4- var/lib/dpkg/statoverride >"$d/overrides"
     for file in var/lib/dpkg/alternatives/*; do
-        [ "$(head -n 1 "$file")" != manual ] || echo "/etc/alternatives/${file##*/}"
+        [ "$(value_of "$file")" != manual ] || echo "/etc/alternatives/${file##*/}"
     done >"$d/alternatives"
     for link in var/lib/systemd/deb-systemd-helper-enabled/*.wants/*; do
         [ ! -e "$link" ] || [ -L "etc/systemd/system/${link#*-enabled/}" ] || echo "/etc/systemd/system/${link#*-enabled/}"
@@ -122,7 +145,7 @@ case "$1" in running | sizes)
         grep -oE '[A-Za-z][A-Za-z0-9._-]*:[^, ]*(vm|base|subvol|basevol)-[0-9]+-[^, ]+' >"$d/guest-volumes"
     awk '/^[a-z]+:/ { id = $2; key = /^zfspool:/ ? "pool" : /^lvm/ ? "vgname" : /^(dir|btrfs):/ ? "path" : "" }
         key != "" && $1 == key { print id, $2 }' etc/pve/storage.cfg >"$d/storage-places"
-    awk -v node="$(hostname | cut -d . -f 1)" '$1 == "local:" { sub(/-.*/, "", $2); guest = $2 } $1 == "target" && $2 == node { print guest }' \
+    awk -v node="${host%%.*}" '$1 == "local:" { sub(/-.*/, "", $2); guest = $2 } $1 == "target" && $2 == node { print guest }' \
         etc/pve/replication.cfg >"$d/replicas"
     ;;
 esac

@@ -33,7 +33,9 @@ work="$r/run/provd-settings-$1" d="$r/run/provd-settings-$1/provd"
 shift
 umask 077
 export LC_ALL=C
-find "$r/run" -maxdepth 1 -name 'provd-settings-*' -mmin +30 -exec rm -rf {} +
+for earlier in "$r"/run/provd-settings-*; do
+    [ ! -e "$earlier" ] || find "$earlier" -maxdepth 0 -mmin +30 -exec rm -rf {} + 2>/dev/null
+done
 mkdir -p "$d" && cd "$r/" || exit
 """
 
@@ -53,7 +55,11 @@ done
 _SEND = f"""\
 size="$(wc -c <"$work/archive")" || exit
 echo "$size"
-tail -c "+$((sent + 1))" "$work/archive" | head -c {PIECE} | base64 -w 0
+if [ "$sent" = 0 ] && [ "$size" -le {PIECE} ]; then
+    base64 -w 0 "$work/archive"
+else
+    tail -c "+$((sent + 1))" "$work/archive" | head -c {PIECE} | base64 -w 0
+fi
 [ "$((sent + {PIECE}))" -lt "$size" ] || rm -rf "$work"
 """
 

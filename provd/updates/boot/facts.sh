@@ -5,11 +5,28 @@
 # takes the place of the one that the boot loader chooses.
 
 export LC_ALL=C
-say() { sed "s/^/$1 /"; }
-active_lines() { grep -hsv '^[[:space:]]*\(#\|$\)' "$@" | sed 's/^[[:space:]]*//'; }
-names_of_modules() { sed -n 's|:.*||; s|.*/||; s/\.ko\(\.[a-z]*\)\?$//p' | tr - _; }
-one_of() { printf '%s\n' "$2" | grep -qxF "$(echo "$1" | tr ', ' '\n')"; }
-module_of() { [ -e "$1/driver/module" ] && basename "$(readlink -f "$1/driver/module")"; }
+newline='
+'
+say() { while IFS= read -r line; do printf '%s %s\n' "$1" "$line"; done; }
+names_of_modules() { sed -n 's|:.*||; s|.*/||; y/-/_/; s/\.ko\(\.[a-z]*\)\?$//p' "$@"; }
+
+# The lines of these small files, without comments, empty lines and indentation.
+active_lines() (
+    for file; do
+        while line=''; read -r line || [ -n "$line" ]; do
+            case "$line" in \#*) ;; *[![:space:]]*) printf '%s\n' "$line" ;; esac
+        done <"$file"
+    done 2>/dev/null
+)
+
+# one_of NAME,NAME... LINES: whether one of the names is among the lines.
+one_of() (
+    IFS=', '
+    for name in $1; do
+        case "$newline$2$newline" in *"$newline$name$newline"*) exit 0 ;; esac
+    done
+    exit 1
+)
 
 # The modules of the next kernel for the device in this directory.
 successors() { { cat "$1/modalias" 2>/dev/null || :; } | modules_for -S "$kernel"; }
@@ -23,9 +40,12 @@ added_modules() { grep -s '^updates/' "$r/usr/lib/modules/$1/modules.dep" | name
 lost_modules() {
     [ -r "$r/proc/modules" ] || { echo "unread the loaded modules" && return; }
     [ -r "$r/proc/mounts" ] || echo "unread the mounts"
-    shadowed="$(added_modules "$running" | grep -vxF "$(added_modules "$kernel")")"
-    { printf '%s\n' "$available" | grep -vxF "$shadowed" | say has && cat "$r/proc/modules"; } |
-        awk '$1 == "has" { has[$2]; next } !($1 in has) { print $1, ($7 ~ /O/ ? "added" : "kernel"), $4 }' |
+    shadowed=
+    [ "$kernel" = "$running" ] || shadowed="$(added_modules "$running" | grep -vxF "$(added_modules "$kernel")")"
+    printf '%s\n' "$available" | shadowed="$shadowed" awk '
+        BEGIN { for (i = split(ENVIRON["shadowed"], names); i; i--) shadowed[names[i]] }
+        NR == FNR { has[$1]; next }
+        !($1 in has) || $1 in shadowed { print $1, ($7 ~ /O/ ? "added" : "kernel"), $4 }' - "$r/proc/modules" |
         while read -r module origin users; do
             # A module that has been renamed keeps its name as an alias.
             one_of "$module" "$shadowed" || ! one_of "$(echo "$module" | modules_for -S "$kernel")" "$available" || continue
@@ -89,7 +109,7 @@ initrd() {
     lister="$(command -v lsinitramfs || command -v lsinitrd)" || { echo "unread the initrd" && return; }
     listing="$("$lister" "$file" 2>/dev/null)" || { echo "initrd damaged" && return; }
     needed="$(root_modules)" || { echo "unread the devices of the root file system" && return; }
-    early="$({ printf '%s\n' "$listing" | awk '{ print $NF }' && cat "$modules/modules.builtin"; } | names_of_modules)"
+    early="$(printf '%s\n' "$listing" | awk '{ print $NF }' | names_of_modules - "$modules/modules.builtin")"
     for choices in $(printf '%s\n' "$needed" | sort -u); do
         one_of "$choices" "$early" && continue
         if one_of "$choices" "$available"; then echo "not_in_initrd ${choices%%,*}"; else echo "not_in_kernel ${choices%%,*}"; fi
@@ -184,7 +204,7 @@ network() {
     printf '%s\n' "$addresses" | awk '!/ dynamic / { sub(/\/.*/, "", $4); print "address", $4, $2 }'
     active_lines "$r/etc/hosts" | awk -v name="$(first_line "$r/etc/hostname")" '
         { sub(/#.*/, ""); for (i = 2; i <= NF; i++) if ($i == name || index($i, name ".") == 1) print "own", $1 }'
-    echo "${SSH_CONNECTION:-}" | awk 'NF == 4 { print "reached", $3 }'
+    echo "${SSH_CONNECTION:-}" | { read -r _ _ address port && [ -n "$port" ] && echo "reached $address"; }
     routes="$(ip -4 route show default)" || echo "unread the routes"
     printf '%s\n' "$routes" | awk '$2 == "via" { print "gateway", $3, $5 }'
     for port in "$r"/sys/class/net/*/brif/*; do
@@ -194,7 +214,7 @@ network() {
     done
     for list in "$r"/sys/class/net/*/bonding/slaves; do
         bond="${list%/bonding/*}"
-        active_lines "$list" | tr ' ' '\n' | while read -r port; do echo "slave ${bond##*/} $(names_of "$port")"; done
+        for port in $(active_lines "$list"); do echo "slave ${bond##*/} $(names_of "$port")"; done
     done
 }
 
@@ -233,7 +253,9 @@ pending_sdn() {
 module_settings() {
     for file in "$r"/etc/modprobe.d/*.conf "$r"/usr/lib/modprobe.d/*.conf; do
         case "$file" in "$r"/usr/*) [ ! -e "$r/etc/modprobe.d/${file##*/}" ] || continue ;; esac
-        active_lines "$file" | grep -E '^(blacklist|install|alias)|vfio' | name="${file#"$r"}" awk '{ print "setting", ENVIRON["name"] "\t" $0 }'
+        active_lines "$file" | while read -r line; do
+            case "$line" in blacklist* | install* | alias* | *vfio*) printf 'setting %s\t%s\n' "${file#"$r"}" "$line" ;; esac
+        done
     done
     active_lines "$r/etc/modules" "$r"/etc/modules-load.d/*.conf "$r/etc/initramfs-tools/modules" | cut -d ' ' -f 1 | say loaded_by_name
 }
@@ -245,10 +267,9 @@ next_system() {
     partitions
     [ -e "$modules/modules.dep" ] || { echo modules_missing && return; }
     available="$({
-        cat "$modules/modules.dep" "$modules/modules.builtin"
         # The running kernel has loaded these even if its index lacks them.
-        [ "$kernel" != "$running" ] || find "$modules/updates"
-    } 2>/dev/null | names_of_modules)"
+        [ "$kernel" != "$running" ] || [ ! -e "$modules/updates" ] || find "$modules/updates"
+    } 2>/dev/null | names_of_modules "$modules/modules.dep" "$modules/modules.builtin" - 2>/dev/null)"
     lost_modules
     initrd
     module_settings
@@ -260,15 +281,16 @@ echo "running $running"
 if [ -e "$r/run/systemd/container" ]; then
     echo container
 else
-    if ! choice="$(menu_choice | grep .)"; then
-        choice="$(configured_choice)"
+    choice="$(menu_choice)" configured="$(configured_choice)"
+    if [ -z "$choice" ]; then
+        choice="$configured"
         echo no_menu
         [ ! -e "$r/boot/grub/grub.cfg" ] && [ ! -e "$r/boot/grub/grubenv" ] || boot_partitions >/dev/null ||
             echo "unread the boot menu"
     fi
     kernel="${1:-${choice%% *}}"
     [ -z "$1" ] || echo "instead $1"
-    printf 'choice %s\nconfigured %s\n' "$choice" "$(configured_choice)"
+    printf 'choice %s\nconfigured %s\n' "$choice" "$configured"
     case "$kernel" in '') echo "unread the kernel of the next boot" ;; -) ;; *) next_system ;; esac
     locked_volumes
     locked_datasets

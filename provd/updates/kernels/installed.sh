@@ -14,9 +14,13 @@ for file in "$r/etc/kernel/proxmox-boot-pin" "$r/etc/kernel/next-boot-pin"; do
 done
 
 # A setting counts even while a pin overrides it.
-for file in "$r"/etc/kernel/*-manual-kernels "$r/etc/default/grub" "$r"/etc/default/grub.d/*.cfg "$r/boot/grub/grubenv"; do
-    [ ! -e "$file" ] || awk '/^[^#]*[0-9]-pve/ { print "wanted", $0 }' "$file" || echo kernels_unread
-done
+wanted_kernels() {
+    for file in "$r"/etc/kernel/*-manual-kernels "$r/etc/default/grub" "$r"/etc/default/grub.d/*.cfg "$r/boot/grub/grubenv"; do
+        [ ! -e "$file" ] || set -- "$@" "$file"
+    done
+    awk '/^[^#]*[0-9]-pve/ { print "wanted", $0 }' /dev/null "$@"
+}
+wanted_kernels || echo kernels_unread
 
 if listed="$(dpkg-query --admindir="$r/var/lib/dpkg" -W \
     -f '${db:Status-Abbrev} ${Package} ${Pre-Depends} ${Depends} ${Recommends}\n' 2>/dev/null)"; then

@@ -36,3 +36,14 @@ async def test_empty_fields_of_packages_and_mounts(old):
 async def test_a_failed_list_of_disabled_units_differs_from_an_empty_one(old, body, is_unread):
     old.program("systemctl", body)
     assert ("disabled-units" in (await read_settings(old.run)).names("unread")) is is_unread
+
+
+async def test_odd_names_of_packaged_files_stay_intact(old):
+    kept, changed, deleted = (f"etc/{word} ä%s*: OK" for word in ("kept", "changed", "deleted"))
+    for name in (kept, changed, deleted):
+        old.conffile(name, "default\n")
+    old.add(changed, "own\n")
+    (old.root / deleted).unlink()
+    found = await read_settings(old.run)
+    assert {kept, changed} & set(found.lines("provd/packaged")) == {kept}
+    assert (found.read(changed), found.lines("provd/deleted")) == ("default\nown\n", [deleted])

@@ -127,7 +127,7 @@ async def test_a_kernel_needs_room_on_each_boot_partition(node):
 async def test_warns_of_a_repository_for_another_release(node):
     node.put("etc/os-release", "VERSION_CODENAME=trixie\n")
     suites = ("trixie-security a", "stable b", "./ c", "bookworm http://download.proxmox.com/debian/pve")
-    node.program("apt-get", f"""case "$*" in *RELEASE*) printf '%s\\n' '{"' '".join(suites)}';; esac""")
+    node.program("apt-get", f"""case "$*" in *RELEASE*) printf 'suite %s\\n' '{"' '".join(suites)}';; esac""")
     check = check_updates("pve1", await read(node))[0]
     assert check.result == "warning"
     assert check.message.endswith("another release: bookworm (http://download.proxmox.com/debian/pve).")

@@ -295,3 +295,10 @@ async def test_the_kernel_behind_a_pin_is_checked_before_its_trial(node):
     plug_in(node, "r8125")
     node.program("modprobe", f'case "$*" in *{NEW}*) ;; *pci:*) echo r8125;; esac')
     assert await results(node, NEW, kernel=NEW) == {"modules": "blocked", "network driver": "blocked"}
+
+
+async def test_module_settings_keep_odd_names_and_a_last_line_without_newline(node):
+    name = "etc/modprobe.d/a b\\n%s*.conf"
+    node.put(name, " # blacklist a\n\n\tblacklist b\noptions c d=1\ninstall e echo \\n")
+    found = await read_next_boot(node.run)
+    assert found.module_settings[f"/{name}"] == "blacklist b\ninstall e echo \\n\n"

@@ -1,7 +1,10 @@
 # shellcheck shell=sh disable=SC2154
 # Functions for the drivers of a kernel, and for those that DKMS builds. They need loader.sh.
 
-joined() { sort -u | paste -s -d , - | grep . || echo -; }
+joined() { nonempty "$(sort -u | paste -s -d , -)" || echo -; }
+
+# The module that drives the device in this directory.
+module_of() { [ -e "$1/driver/module" ] && (cd -P "$1/driver/module" && echo "${PWD##*/}"); }
 
 # The modules for the aliases in its input. An `alias` in /etc/modprobe.d would hide those of the kernel.
 modules_for() { xargs -r -d '\n' -n 1 modprobe --config /dev/null "$@" --resolve-alias 2>/dev/null | joined; }
@@ -67,7 +70,7 @@ connected_cards() {
         grep -qsx up "$card/operstate" || continue
         kernel="${kernel:-$(next_kernel)}" absent=
         modules="$(modules_for -S "$kernel" <"$device/modalias")"
-        present="$(basename "$(readlink -f "$device/driver/module")")"
+        present="$(module_of "$device")"
         # If no alias leads to its present driver, or modprobe fails, the next kernel needs that very module.
         if [ "$modules" = - ] && [ "$(modules_for <"$device/modalias")" = - ]; then
             modules="$present"

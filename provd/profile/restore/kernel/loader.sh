@@ -5,13 +5,20 @@
 # `newest`, `default` (a setting names it), `once` (a one-time entry), or `efi` (the variable LoaderEntryDefault).
 
 running_kernel() { cat "$r/proc/sys/kernel/osrelease"; }
-first_line() { head -n 1 "$1" 2>/dev/null | tr -d '[:space:]'; }
-boot_partitions() { grep -sxE '[0-9A-Fa-f]{4}-[0-9A-Fa-f]{4}' "$r/etc/kernel/proxmox-boot-uuids"; }
+first_line() { [ ! -e "$1" ] || sed 's/[[:space:]]//g; q' "$1" 2>/dev/null; }
+boot_partitions() {
+    set -- "$r/etc/kernel/proxmox-boot-uuids"
+    [ -e "$1" ] && grep -sxE '[0-9A-Fa-f]{4}-[0-9A-Fa-f]{4}' "$1"
+}
+
+# Prints the text, and fails if it is empty.
+nonempty() { [ -n "$1" ] && printf '%s\n' "$1"; }
 
 # The file begins with four bytes of attributes. The text is UTF-16.
 efi_variable() {
+    set -- "$r/sys/firmware/efi/efivars/$1-4a67b082-0a4c-41cf-b6c7-440b29bb8c4f"
     # shellcheck disable=SC2002 # tail would seek, which efivarfs refuses.
-    cat "$r/sys/firmware/efi/efivars/$1-4a67b082-0a4c-41cf-b6c7-440b29bb8c4f" 2>/dev/null | tail -c +5 | tr -d '\0'
+    [ ! -e "$1" ] || cat "$1" 2>/dev/null | tail -c +5 | tr -d '\0'
 }
 
 # on_partition UUID COMMAND...: runs the command in that boot partition. The mount ends with the subshell.
@@ -33,8 +40,12 @@ on_partition() (
 # the first entry of a menu in which it finds none.
 grub_choice() {
     [ -r "$1/grub.cfg" ] || return
-    once="$(sed -n 's/^next_entry=//p' "$1/grubenv" 2>/dev/null)" \
-        saved="$(sed -n 's/^saved_entry=//p' "$1/grubenv" 2>/dev/null)" awk -v q="'" '
+    grubenv="$1/grubenv" awk -v q="'" '
+        BEGIN {
+            while ((getline <ENVIRON["grubenv"]) > 0)
+                if (sub(/^next_entry=/, "")) once = $0 ""
+                else if (sub(/^saved_entry=/, "")) saved = $0 ""
+        }
         function find(menu, name,    i) {
             for (i = 0; i < count[menu]; i++)
                 if (name == i "" || name == title[menu "/" i] || name == id[menu "/" i]) return menu "/" i
@@ -55,13 +66,13 @@ grub_choice() {
         $1 ~ /^linux(efi|16)?$/ && sub(/.*\/vmlinuz-/, "", $2) { $1 = ""; start[inside[depth]] = $0 }
         END {
             if (!count[""]) exit 1
-            if (wanted == "${saved_entry}") wanted = ENVIRON["saved"]
-            if (ENVIRON["once"] != "") wanted = ENVIRON["once"]
+            if (wanted == "${saved_entry}") wanted = saved
+            if (once != "") wanted = once
             split(wanted, parts, ">")
             for (entry = ""; count[entry]; ) entry = find(entry, parts[++level])
             kernel = split(start[entry], words, " ") ? words[1] : "-"
             split(start["/0"], top, " ")
-            why = ENVIRON["once"] != "" ? "once" : index(wanted, kernel) || kernel != top[1] ? "default" : "newest"
+            why = once != "" ? "once" : index(wanted, kernel) || kernel != top[1] ? "default" : "newest"
             print kernel, why substr(start[entry], length(kernel) + 2)
         }' "$1/grub.cfg"
 }
@@ -87,7 +98,7 @@ systemd_choice() {
     done
 }
 
-started_by_systemd_boot() { efi_variable LoaderInfo | grep -q '^systemd-boot'; }
+started_by_systemd_boot() { case "$(efi_variable LoaderInfo)" in systemd-boot*) ;; *) return 1 ;; esac; }
 
 # The choice of the boot partition that is the working directory. zz-proxmox-boot tells the loaders apart like this.
 partition_choice() {
@@ -121,23 +132,27 @@ menu_choice() {
 # The kernels of the same flavor as the running one, the newest first.
 installed_kernels() {
     flavor="$(running_kernel 2>/dev/null)"
-    find "$r/boot/" -maxdepth 1 -name "vmlinuz-*${flavor##*-}" -printf '%f\n' 2>/dev/null | sed 's/^vmlinuz-//' | sort -rV
+    for image in "$r"/boot/vmlinuz-*"${flavor##*-}"; do
+        if [ -e "$image" ] || [ -L "$image" ]; then printf '%s\n' "${image##*/vmlinuz-}"; fi
+    done | sort -rV
 }
 
 # The choice according to the settings from which the menus are made.
-configured_choice() {
+configured_choice() (
     for pin in next-boot-pin proxmox-boot-pin; do
-        first_line "$r/etc/kernel/$pin" | sed 's/$/ default/' | grep . && return
+        release="$(first_line "$r/etc/kernel/$pin")"
+        [ -z "$release" ] || { echo "$release default" && exit; }
     done
-    named="$(cat "$r/etc/default/grub" "$r"/etc/default/grub.d/*.cfg 2>/dev/null | grep '^GRUB_DEFAULT=' | tail -n 1)"
+    named="$(grep -hs '^GRUB_DEFAULT=' "$r/etc/default/grub" "$r"/etc/default/grub.d/*.cfg | tail -n 1)" newest=
     for release in $(installed_kernels); do
-        case "$named" in *[\ -]"$release"*) echo "$release default" && return ;; esac
+        case "$named" in *[\ -]"$release"*) echo "$release default" && exit ;; esac
+        newest="${newest:-$release}"
     done
-    installed_kernels | sed 's/$/ newest/; q'
-}
+    [ -z "$newest" ] || echo "$newest newest"
+)
 
-boot_choice() { menu_choice | grep . || configured_choice; }
-next_kernel() { boot_choice | awk '$1 != "-" { print $1 }'; }
+boot_choice() { nonempty "$(menu_choice)" || configured_choice; }
+next_kernel() { boot_choice | while read -r release _; do [ "$release" = - ] || echo "$release"; done; }
 
 # Without a terminal, proxmox-boot-tool does not write a pin to the boot partitions.
 refresh_partitions() { [ ! -e "$r/etc/kernel/proxmox-boot-uuids" ] || proxmox-boot-tool refresh >&2 </dev/null; }
