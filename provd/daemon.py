@@ -75,8 +75,16 @@ class Listeners:
     commands: socket
 
 
-async def run(config: Config, environ: Mapping[str, str] = os.environ, runtime: Runtime = REAL) -> None:
-    """Serve until SIGTERM or SIGINT. Raises `ProvdError` if it cannot start."""
+async def run(
+    config: Config,
+    environ: Mapping[str, str] = os.environ,
+    runtime: Runtime = REAL,
+    on_ready: Callable[[Parts], None] = lambda _: None,
+) -> None:
+    """Serve until SIGTERM or SIGINT. Raises `ProvdError` if it cannot start.
+
+    `on_ready` gets the parts when they serve, also after changed settings have built them again.
+    """
     runtime.install()
     # Every connection and transfer needs a file descriptor. The usual soft limit is 1024.
     _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
@@ -95,14 +103,18 @@ async def run(config: Config, environ: Mapping[str, str] = os.environ, runtime: 
             if swap.finish(config.paths):
                 log.info("starting with the state of a recovered copy")
                 config = with_stored(config, environ)
-            if (changed := await run_parts(config, environ, listeners, runtime)) is None:
+            if (changed := await run_parts(config, environ, listeners, runtime, on_ready)) is None:
                 break
             config = changed
     log.info("stopped; running operations resume at the next start")
 
 
 async def run_parts(
-    config: Config, environ: Mapping[str, str], listeners: Listeners, runtime: Runtime
+    config: Config,
+    environ: Mapping[str, str],
+    listeners: Listeners,
+    runtime: Runtime,
+    on_ready: Callable[[Parts], None],
 ) -> Config | None:
     """Serve until a signal stops provd, or return the configuration for which the parts are built again."""
     changed = None
@@ -168,6 +180,7 @@ async def run_parts(
         services.start_soon(running, "the check of URL and clock", parts.background_checks.watch)
         services.start_soon(running, "the health check", partial(watch_health, parts))
         systemd.notify("READY=1")
+        on_ready(parts)
         due = partial(parts.settings.wait_until_due, partial(what_runs, parts))
         changed = await keep_running(parts.fleet, "the watch of the settings", due)
         await trio.lowlevel.checkpoint_if_cancelled()  # A signal to stop wins.

@@ -16,6 +16,8 @@ from provd.images import mirror
 from provd.store import database
 from provd.store.database import Db, Store, open_store
 
+pytest_plugins = ["simulator.plugin"]
+
 # The duration of an example depends on how busy the machine is.
 settings.register_profile("untimed", deadline=None, derandomize=True)
 settings.load_profile("untimed")

@@ -12,11 +12,13 @@ from attrs import define, field
 
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.contents import size_of
+from deploy.lab.cluster.locked_file import read_file
 from deploy.lab.cluster.state import Guest
 from deploy.lab.cluster.virtual_machines import directory_of
 from deploy.lab.machine.faults import Faults
 from deploy.lab.machine.hardware import Disk, Hardware, Nic, lease_of
 from deploy.lab.machine.machine import Machine
+from deploy.lab.runtime import wait_for_change
 
 POLL_SECONDS = 0.1
 ADDRESSES = "127.77.9.{}"
@@ -36,22 +38,20 @@ class Hypervisor:
 
     async def serve(self) -> None:
         """Until cancelled."""
-        running: dict[int, trio.CancelScope] = {}
+        running: dict[tuple[int, str], trio.CancelScope] = {}
         seen = None
         async with trio.open_nursery() as nursery:
             while True:
-                if seen != (seen := self._version()):
-                    wanted = {one.vmid: one for one in self.cluster.read().guests if _boots(one)}
-                    for vmid in running.keys() - wanted.keys():
-                        running.pop(vmid).cancel()
-                    for vmid in wanted.keys() - running.keys():
-                        running[vmid] = trio.CancelScope()
-                        nursery.start_soon(_run, self._machine(wanted[vmid]), running[vmid])
-                await trio.sleep(POLL_SECONDS)
-
-    def _version(self) -> tuple[int, int]:
-        file = self.cluster.document.stat()
-        return file.st_ino, file.st_mtime_ns
+                if seen != (seen := read_file(self.cluster.document)):
+                    # Between two looks, another guest can get the same ID.
+                    guests = filter(_boots, self.cluster.read().guests)
+                    wanted = {(guest.vmid, guest.config["net0"]): guest for guest in guests}
+                    for key in running.keys() - wanted.keys():
+                        running.pop(key).cancel()
+                    for key in sorted(wanted.keys() - running.keys()):
+                        running[key] = trio.CancelScope()
+                        nursery.start_soon(_run, self._machine(wanted[key]), running[key])
+                await wait_for_change(POLL_SECONDS)
 
     def _machine(self, guest: Guest) -> Machine:
         ip = ADDRESSES.format(len(self.started) % 250 + 2)
@@ -60,7 +60,7 @@ class Hypervisor:
             mac=hardware.nics[0].mac,
             ip=ip,
             ssh_port=self.ssh_port,
-            directory=self.directory / str(guest.vmid),
+            directory=self.directory / f"{guest.vmid}-{len(self.started)}",
             public_url=self.public_url,
             cluster_dir=self.cluster.directory,
             hardware=hardware,

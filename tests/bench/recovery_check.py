@@ -21,14 +21,13 @@ from deploy.lab.cluster.state import Storage
 from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.machine import Phase
 from endtoend.cluster.test_connect import connect
-from endtoend.forked import start_provd
 from endtoend.recovery.test_rescue_path import container, share
 from endtoend.world import open_world
 
 GUESTS_PER_NODE = 10
 
 
-def instrument(log):
+def instrument(log, **_):
     """Runs in the process of the daemon. `log` gets the number of opened backups for each SSH command."""
     from provd.forecast import service
     from provd.system.paramiko_session import ParamikoSession
@@ -76,10 +75,7 @@ async def fill(world, nodes):
 async def measure(directory, nodes):
     log, guests = directory / "commands", nodes * GUESTS_PER_NODE
 
-    def start(*arguments, **more):
-        return start_provd(*arguments, **more | {"before": partial(instrument, log)})
-
-    with patch("endtoend.world.start_provd", start):
+    with patch("endtoend.world._before", partial(instrument, log)):
         async with open_world(directory, members=0) as world:
             await fill(world, nodes)
             for turn in ("first", "second"):

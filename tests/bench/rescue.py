@@ -15,11 +15,10 @@ from unittest.mock import patch
 
 import trio
 
-from endtoend.forked import start_provd
 from endtoend.recovery.test_rescue_path import container, died_with, rescue, share
 
 
-def instrument(log):
+def instrument(log, **_):
     """Runs in the process of the daemon. `log` gets its processor time at each SSH command."""
     from provd.system.paramiko_session import ParamikoSession
 
@@ -33,7 +32,7 @@ def instrument(log):
 
 async def measure(directory, count):
     log, vmids = directory / "commands", range(100, 100 + count)
-    with patch("endtoend.world.start_provd", partial(start_provd, before=partial(instrument, log))):
+    with patch("endtoend.world._before", partial(instrument, log)):
         async with died_with(directory, list(map(container, vmids)), share("nas", vmids)) as (world, _):
             log.write_text("")
             asked = time.time()

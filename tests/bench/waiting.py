@@ -33,7 +33,6 @@ from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.packages import KERNEL, OFFER, TOOLS, offer_updates
 from endtoend.cluster.test_members import cluster_with
-from endtoend.forked import start_provd
 
 MEMBERS = (2, 3)
 DOWNLOAD_SECONDS = 60
@@ -44,7 +43,7 @@ exec /bin/sleep "$@"
 """
 
 
-def instrument(log):
+def instrument(log, **_):
     """Runs in the process of the daemon. A line of `log` has a part, its place, start and seconds."""
     from provd.cluster import changes
     from provd.cluster.ssh import host
@@ -148,7 +147,7 @@ async def main(directory, by_step):
 
     with (
         patch.object(InstalledSystem, "environment", property(with_sleep)),
-        patch("endtoend.world.start_provd", partial(start_provd, before=partial(instrument, log))),
+        patch("endtoend.world._before", partial(instrument, log)),
     ):
         async with cluster_with(directory / "lab", *MEMBERS, members=1) as (world, machines, hosts):
             with world.cluster.edit() as state:

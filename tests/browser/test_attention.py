@@ -6,23 +6,31 @@ from playwright.sync_api import expect
 
 from browser.homelab import open_homelab
 from browser.pages import open_page
-from endtoend.forked import start_provd
+from endtoend.world import patch_daemons
 from notifications.receivers import WebServer
 from provd.health.concerns import CHECK_CLUSTER, Concern
 from provd.web.hosts import health
 
 
-def with_concerns():
-    """Runs in the process of the daemon."""
+def with_concerns(patch):
     lasting = partial(Concern, name="pinned", action=CHECK_CLUSTER, can_accept=True)
-    health.findings_of = lambda _: [
-        Concern(name="quorum", message="The cluster has no quorum.", action=CHECK_CLUSTER, is_urgent=True),
-        *(lasting(subject=name, message=f"{name} is pinned to an old kernel.") for name in ("pve1", "pve2")),
-    ]
+    patch.setattr(
+        health,
+        "findings_of",
+        lambda _: [
+            Concern(
+                name="quorum", message="The cluster has no quorum.", action=CHECK_CLUSTER, is_urgent=True
+            ),
+            *(
+                lasting(subject=name, message=f"{name} is pinned to an old kernel.")
+                for name in ("pve1", "pve2")
+            ),
+        ],
+    )
 
 
 def test_an_owner_prepares_to_look_away(tmp_path, monkeypatch, visit, screenshots):
-    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=with_concerns))
+    patch_daemons(monkeypatch, with_concerns)
     with open_homelab(tmp_path / "lab") as lab:
         lab.start()
         page = visit(lab, motion="reduce")

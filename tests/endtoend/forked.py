@@ -14,10 +14,14 @@ from multiprocessing import get_context
 from multiprocessing.context import ForkServerProcess
 from pathlib import Path
 
+import pytest
 import trio
 from attrs import frozen
 
+from deploy.lab.runtime import SIMULATOR
 from known_warnings import UNSENT_BODY
+from provd.system.clock import CLOCK, SYSTEM_CLOCK, WallClock
+from simulator.command_clock import CommandClock
 
 _context = get_context("forkserver")
 # The first ones are loaded only when they are used, which would be in each process again.
@@ -78,18 +82,27 @@ def start_provd(
     out: Path,
     err: Path,
     environ: Mapping[str, str] = os.environ,
-    before: Callable[[], None] | None = None,
+    before: Callable[..., None] | None = None,
 ) -> ForkedProcess:
     """Start `provd ARGUMENTS`; what it prints is appended to the files. `before` runs in its process."""
+    simulation = SIMULATOR.get()
+    clock = CommandClock(simulation.environment) if simulation else SYSTEM_CLOCK
     process = _context.Process(
-        target=_run, args=(list(arguments), out, err, dict(environ), before), daemon=True
+        target=_run, args=(list(arguments), out, err, dict(environ), clock, before), daemon=True
     )
     process.start()
+    if simulation:
+        simulation.settle()
     return ForkedProcess(process)
 
 
 def _run(
-    arguments: list[str], out: Path, err: Path, environ: dict[str, str], before: Callable[[], None] | None
+    arguments: list[str],
+    out: Path,
+    err: Path,
+    environ: dict[str, str],
+    clock: WallClock,
+    before: Callable[..., None] | None,
 ) -> None:
     from provd.cli.main import main
 
@@ -102,9 +115,10 @@ def _run(
         setattr(sys, name, open(descriptor, "w", buffering=1, closefd=False))  # noqa: SIM115
     os.environ.clear()
     os.environ.update(environ)
+    CLOCK.set(clock)
     sys.argv = ["provd", *arguments]
     warnings.simplefilter("error")
     warnings.filterwarnings("ignore", UNSENT_BODY, ResourceWarning)
     if before is not None:
-        before()
+        before(patch=pytest.MonkeyPatch())
     sys.exit(main(arguments))

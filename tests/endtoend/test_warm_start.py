@@ -2,11 +2,15 @@
 
 import sys
 
+import pytest
 
-def refuse_to_compile_routes():
+pytestmark = pytest.mark.real
+
+
+def refuse_to_compile_routes(patch):
     shared = sys.modules["tests.web.shared_routes"]
     assert shared.MAPS
-    shared.deepcopy = None
+    patch.setattr(shared, "deepcopy", None)
 
 
 async def test_a_daemon_finds_its_routes_compiled(world):

@@ -1,4 +1,6 @@
-"""A homelab for one test: the real daemon as a separate process, and simulated machines.
+"""A homelab for one test: the real daemon, and simulated machines.
+
+In the simulator, the daemon is a task of the test. Otherwise it is a process of its own.
 
 A proxy between them holds requests while the daemon is stopped, like systemd's socket activation. Without it,
 the next request of a machine would race with the start of the new process.
@@ -18,19 +20,21 @@ from tempfile import TemporaryDirectory
 from typing import Any, TypeVar
 
 import httpx
+import pytest
 import trio
 import yaml
 from attrs import define, field
 
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.state import Storage
-from deploy.lab.database_writes import when
+from deploy.lab.database_writes import LONGEST_PATIENCE, when
 from deploy.lab.homelab import CLUSTER_PASSWORD, Lab, free_port, member_ip, prepare, serve_files
 from deploy.lab.hypervisor import Hypervisor
 from deploy.lab.installer_image import installer_iso
 from deploy.lab.machine.existing_member import make_existing_member
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machine.member import Member
+from deploy.lab.runtime import SIMULATOR
 from endtoend.forked import ForkedProcess, start_provd
 from endtoend.live_image import import_live_image
 from known_warnings import STRICT
@@ -38,12 +42,27 @@ from provd.domain.activity import Event
 from provd.domain.lifecycle import State
 from provd.store.database import open_store
 from provd.system.certificate import FILE_NAME, own_certificate
+from simulator.daemon import SimulatedDaemon
+from simulator.network import REQUEST_SECONDS
 from timeouts import TIMEOUT
 
 TOKEN = f"provd_{secrets.token_urlsafe(32)}"
 
 Json = dict[str, Any]
 T = TypeVar("T")
+
+_before: Callable[..., None] | None = None
+
+
+def patch_daemons(monkeypatch: pytest.MonkeyPatch, before: Callable[..., None], *arguments: object) -> None:
+    """Call `before(*arguments, patch=MonkeyPatch())` for each daemon of this test, in its process."""
+    monkeypatch.setattr(f"{__name__}._before", partial(before, *arguments))
+
+
+async def network_delay(_request: object = None) -> None:
+    """Let a request to the daemon take simulated time."""
+    if simulation := SIMULATOR.get():
+        await simulation.delay(REQUEST_SECONDS, "provd")
 
 
 @define(eq=False)
@@ -67,11 +86,14 @@ class DaemonProxy:
 
     async def serve(self, port: int, *, task_status: trio.TaskStatus[int]) -> None:
         async with trio.open_nursery() as nursery:
-            listeners = await nursery.start(trio.serve_tcp, partial(self._receive, port), 0)
+            listeners = await nursery.start(
+                partial(trio.serve_tcp, host="127.0.0.1"), partial(self._receive, port), 0
+            )
             task_status.started(listeners[0].socket.getsockname()[1])
 
     async def _receive(self, port: int, machine: trio.SocketStream) -> None:
         async with machine:
+            await network_delay()
             await self.guard()
             while not self.open.is_set():
                 await self.open.wait()
@@ -107,7 +129,7 @@ class World:
     client: httpx.AsyncClient
     nursery: trio.Nursery
     log: Path
-    daemon: trio.Process | ForkedProcess | None = None
+    daemon: trio.Process | ForkedProcess | SimulatedDaemon | None = None
     machines: list[Machine] = field(factory=list)
     begun: int = 0
     """The index in the cluster's history at which the test begins."""
@@ -115,8 +137,8 @@ class World:
     """The ID of the last line of the activity before the test begins."""
     members: dict[str, Member] = field(factory=dict)
     """Those without a machine: `pve1` and the ones from `more_members`."""
-    before: Callable[[], None] | None = None
-    """It runs in the process of each daemon first."""
+    before: Callable[..., None] | None = None
+    """Like the function of `patch_daemons`, for the daemons of this world."""
     _hold: tuple[int, State] | None = None
     """The ID of a host, and the state in which it stays."""
     _booted_early: Machine | None = None
@@ -138,7 +160,14 @@ class World:
             "RUNTIME_DIRECTORY": str(self.lab.directory / "run"),
             **environ,
         }
-        if environ:
+        before = self.before or _before
+        if simulation := SIMULATOR.get():
+            assert not environ, "a new program needs the mark `real`"
+            self.daemon = SimulatedDaemon(
+                simulation, self.lab.configuration, log=self.log, environ=settings, before=before
+            )
+            await self.daemon.wait_started()
+        elif environ:
             with self.log.open("ab") as log:
                 self.daemon = await trio.lowlevel.open_process(
                     [sys.executable, *STRICT, "-m", "provd", *arguments],
@@ -148,8 +177,7 @@ class World:
                     env=settings,
                 )
         else:
-            start = partial(start_provd, before=self.before) if self.before else start_provd
-            self.daemon = start(arguments, out=self.log, err=self.log, environ=settings)
+            self.daemon = start_provd(arguments, out=self.log, err=self.log, environ=settings, before=before)
         with trio.fail_after(TIMEOUT):
             while True:
                 with suppress(httpx.HTTPError):
@@ -244,7 +272,21 @@ class World:
     async def when(self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], **more: float) -> T:
         """The first result of `look` that is `right`. It is called again when the daemon has written."""
         with trio.fail_after(TIMEOUT):
-            return await when(self.lab.directory / "state", look, right, **more)
+            return await self.watch(look, right, **more)
+
+    async def watch(
+        self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], pause: float = 0
+    ) -> T:
+        """`when` without a time limit. Two looks are at least `pause` seconds apart."""
+        if not isinstance(self.daemon, SimulatedDaemon):
+            return await when(self.database.parent, look, right, pause=pause or 0.03)
+        while True:
+            changed = self.daemon.parts.change_signal.next() if self.daemon.parts else trio.Event()
+            if right(found := await look()):
+                return found
+            await trio.sleep(pause)
+            with trio.move_on_after(LONGEST_PATIENCE):
+                await changed.wait()
 
     async def time_out_join(self, operation: Json) -> Json:
         """The operation after its join waited for quorum until the deadline."""
@@ -323,8 +365,8 @@ class World:
         self._hold = (host["id"], state)
         self.set_faults(udp_blocked=state is State.JOINING)
         is_due, self._booted_early = state is State.FIRST_BOOT and self._booted_early is machine, None
-        if machine.sshd_pid:
-            os.kill(machine.sshd_pid, signal.SIGSTOP if is_due else signal.SIGCONT)
+        if machine.ssh_server:
+            machine.ssh_server.pause(is_due)
         await self.until(host, state)
 
     def release(self) -> None:
@@ -333,7 +375,7 @@ class World:
 
     async def _hold_requests(self) -> None:
         if self._hold is not None:
-            await when(self.database.parent, self._is_held, lambda is_held: not is_held, pause=0.1)
+            await self.watch(self._is_held, lambda is_held: not is_held, pause=0.1)
 
     async def _is_held(self) -> bool:
         if self._hold is None:
@@ -350,8 +392,8 @@ class World:
         if self._hold is not None and self._hold[1] is State.INSTALLED:
             self._booted_early = machine
         if self._hold is not None and self._hold[1] is State.FIRST_BOOT:
-            assert machine.sshd_pid, "without OpenSSH's sshd a machine cannot be held in its first boot"
-            os.kill(machine.sshd_pid, signal.SIGSTOP)
+            assert machine.ssh_server, "without OpenSSH's sshd a machine cannot be held in its first boot"
+            machine.ssh_server.pause(True)
 
     @property
     def public_url(self) -> str:
@@ -488,6 +530,7 @@ async def open_world(
         trust_env=False,
         verify=False,  # loading the authorities takes longer than a request
         timeout=TIMEOUT,
+        event_hooks={"request": [network_delay]},
     )
     share_certificate(lab.directory / "state")
     async with client, trio.open_nursery() as nursery:
@@ -509,6 +552,8 @@ async def open_world(
         try:
             yield world
         finally:
+            if simulation := SIMULATOR.get():
+                simulation.note_waits()
             for machine in world.machines:
                 machine.power_off()
             if world.daemon is not None and world.daemon.poll() is None:

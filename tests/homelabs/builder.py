@@ -2,7 +2,6 @@
 
 import shutil
 import socket
-import time
 from collections.abc import AsyncIterator
 from contextlib import asynccontextmanager, nullcontext
 from functools import partial
@@ -22,6 +21,7 @@ from deploy.lab.machine.existing_member import make_existing_member
 from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Machine, Phase
+from deploy.lab.runtime import true_time
 from endtoend.world import World, open_world
 from homelabs import data
 from homelabs.furnishing import ADDRESSES, furnish, jobs_of
@@ -40,7 +40,7 @@ class Site:
     """The times at which the guests have written."""
 
     def work(self) -> None:
-        self.writes.append(time.time())
+        self.writes.append(true_time())
         with self.world.cluster.edit() as state:
             data.work(state, self.writes[-1])
 
@@ -96,7 +96,7 @@ async def build(directory: Path, home: Homelab) -> AsyncIterator[Site]:
             qdevice.set_up(cluster, ADDRESSES["voter"], port := free_port())
             world.nursery.start_soon(_serve_qnetd, cluster, port)
         with cluster.edit() as state:
-            site.writes += furnish(state, home, int(time.time()))
+            site.writes += furnish(state, home, int(true_time()))
         backup_jobs.write(cluster.pve, jobs_of(home))
         macs = {name: one.mac for name, one in site.machines.items()}
         macs["guest"] = next((one.mac for one in state.guests if one.name == "provd"), "")

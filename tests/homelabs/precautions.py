@@ -1,11 +1,11 @@
 """The owner takes the next steps of the forecast: its commands as they are, and otherwise its advice."""
 
-import time
 from itertools import count
 
 import trio
 
 from deploy.lab.cluster.state import Guest
+from deploy.lab.runtime import true_time
 from endtoend.world import Json
 from homelabs import data
 from homelabs.furnishing import storage
@@ -26,7 +26,7 @@ async def close_gaps(owner: Owner, forecast: Json) -> Json:
                 owner.site.work()
             for command in gap["commands"]:
                 # Backups are dated in whole seconds, and no real command is faster.
-                await trio.sleep(1 - time.time() % 1)
+                await trio.sleep(1 - true_time() % 1)
                 await owner.type_at(command["node"], command["line"])
                 owner.site.work()
         forecast = await owner.forecast()

@@ -5,7 +5,8 @@ from pathlib import Path
 from provd.system import own_machine
 
 
-def settle_in(directory: Path) -> None:
+def settle_in(directory: Path, patch) -> None:
     """It has the network cards in this directory, and sees no router or name server of the real machine."""
-    own_machine.SYS_NET = own_machine.PROC_NET = directory
-    own_machine.RESOLVER_FILES = ()
+    patch.setattr(own_machine, "SYS_NET", directory)
+    patch.setattr(own_machine, "PROC_NET", directory)
+    patch.setattr(own_machine, "RESOLVER_FILES", ())

@@ -273,7 +273,7 @@ async def test_ssh_into_the_machine(make: Callable[..., Machine], key: Path) -> 
             async with trio.open_nursery() as nursery:
                 nursery.start_soon(machine.run_until_off)
                 await machine.wait_phase(Phase.IDLE)
-                pid = machine.sshd_pid
+                pid = machine.ssh_server.pid
                 assert pid
                 done = await ssh(
                     machine, key, 'cat > "$PROVD_ROOT/tmp/x"; command -v pvecm; echo $HOME; exit 7', b"abc"

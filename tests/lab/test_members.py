@@ -61,7 +61,7 @@ async def test_authorized_keys(three: Members, tmp_path: Path) -> None:
 async def test_power(three: Members) -> None:
     """A member that is off is unreachable and offline. `reboot` switches it off and on."""
     assert await api_answers(three, "pve2")
-    pid = three.members["pve2"].sshd_pid
+    sshd = three.members["pve2"].ssh_server
     await three.members["pve2"].power_off()
     assert three.online() == {"pve1": True, "pve2": False, "pve3": True}
     assert (await three.ssh("pve2", "true")).status == 255
@@ -69,10 +69,10 @@ async def test_power(three: Members) -> None:
     await three.up("pve2")
     assert three.online()["pve2"]
     assert await api_answers(three, "pve2")
-    assert three.members["pve2"].sshd_pid != pid
-    pid = three.members["pve3"].sshd_pid
+    assert three.members["pve2"].ssh_server != sshd
+    sshd = three.members["pve3"].ssh_server
     assert (await three.ssh("pve3", "systemctl reboot")).status in (0, 255)
-    await eventually(lambda: three.members["pve3"].sshd_pid not in (pid, None) and three.online()["pve3"])
+    await eventually(lambda: three.members["pve3"].ssh_server not in (sshd, None) and three.online()["pve3"])
     await three.ssh("pve3", "poweroff")
     await eventually(lambda: not three.members["pve3"].is_on)
     assert three.online() == {"pve1": True, "pve2": True, "pve3": False}

@@ -1,7 +1,6 @@
 """/access: logins and permissions."""
 
 import hmac
-import time
 from collections.abc import Sequence
 from typing import Any
 
@@ -10,6 +9,7 @@ from deploy.lab.cluster.pveum import remove_user
 from deploy.lab.cluster.request import Request
 from deploy.lab.cluster.state import Account
 from deploy.lab.cluster.tickets import EVERYTHING, ROOT, ApiError
+from deploy.lab.runtime import true_time
 
 FAILED = "authentication failure"
 RECOVERY_KEY = "0123-4567-89ab-cdef"
@@ -59,7 +59,7 @@ def _account(request: Request, user: str) -> tuple[str, Account]:
     if state.realms.get(user.rpartition("@")[2]) == "ad":
         user = next((name for name in state.accounts if name.lower() == user.lower()), user)
     account = state.accounts.get(user)
-    if account is None or not account.enabled or 0 < account.expire < time.time():
+    if account is None or not account.enabled or 0 < account.expire < true_time():
         raise ApiError(401, FAILED)
     return user, account
 

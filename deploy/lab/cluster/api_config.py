@@ -5,7 +5,6 @@ Messages and order follow PVE::API2::ClusterConfig of pve-cluster 8.1 to 9.1.
 
 import hashlib
 import os
-import time
 from typing import Any
 
 import trio
@@ -30,6 +29,7 @@ from deploy.lab.cluster.services import kill_node, remove_node
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.cluster.tasks import Upid, process_start
 from deploy.lab.cluster.tickets import ApiError
+from deploy.lab.runtime import true_time
 
 
 def index(request: Request) -> Any:
@@ -104,7 +104,7 @@ async def add(request: Request) -> Any:
     )
     cluster = request.view.cluster
     try:
-        check_ready(request.state, time.time(), wanted.apiversion)
+        check_ready(request.state, true_time(), wanted.apiversion)
         await _wait_for_lock(request)
         with cluster.edit() as state:
             add_node(state, wanted)
@@ -120,7 +120,7 @@ async def add(request: Request) -> Any:
 async def delete(request: Request) -> None:
     cluster = request.view.cluster
     try:
-        check_ready(request.state, time.time())
+        check_ready(request.state, true_time())
         await _wait_for_lock(request)
         state = cluster.read()
         name = find_node(state, request.view.node, request.arguments["node"])
@@ -149,7 +149,7 @@ def create(request: Request) -> str:
         machine.corosync = True
     pid = os.getpid()
     upid = Upid(
-        node=view.node, pid=pid, pstart=process_start(pid), starttime=int(time.time()), type="clustercreate"
+        node=view.node, pid=pid, pstart=process_start(pid), starttime=int(true_time()), type="clustercreate"
     )
     log = upid.file(view.machine.root)
     log.parent.mkdir(parents=True, exist_ok=True)
@@ -160,7 +160,7 @@ def create(request: Request) -> str:
 async def _wait_for_lock(request: Request) -> None:
     state = request.state
     with trio.move_on_after(state.timings.lock_wait):
-        while state.cfs_lock_busy(time.time()):
+        while state.cfs_lock_busy(true_time()):
             await trio.sleep(0.02)  # another process may hold it, which cannot wake this task
             state = request.view.cluster.read()
         return

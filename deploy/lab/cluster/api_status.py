@@ -1,7 +1,6 @@
 """Read-only data: members, machines, guests, high availability, certificates, tasks."""
 
 import re
-import time
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -13,6 +12,7 @@ from deploy.lab.cluster.request import Request, fail_parameters
 from deploy.lab.cluster.state import ClusterNode, Guest
 from deploy.lab.cluster.tasks import Upid, exit_status
 from deploy.lab.cluster.tickets import ApiError
+from deploy.lab.runtime import true_time
 
 
 def version(request: Request) -> Any:
@@ -40,7 +40,7 @@ def cluster_status(request: Request) -> Any:
                 "name": state.name,
                 "nodes": len(state.nodes),
                 "version": state.config_version,
-                "quorate": int(state.shows_quorum(time.time(), state.timings.status_lag, request.view.node)),
+                "quorate": int(state.shows_quorum(true_time(), state.timings.status_lag, request.view.node)),
             }
         )
     for name, node in reversed(state.nodes.items()):
@@ -253,7 +253,7 @@ def _memory_and_uptime(request: Request, name: str) -> tuple[int, int]:
     """In bytes and seconds. A machine writes its /proc when it boots."""
     with suppress(FileNotFoundError):
         file = _root(request, name) / "proc/meminfo"
-        return int(file.read_text().split()[1]) * 1024, int(time.time() - file.stat().st_mtime)
+        return int(file.read_text().split()[1]) * 1024, int(true_time() - file.stat().st_mtime)
     return 32 << 30, 86400
 
 

@@ -22,6 +22,7 @@ from deploy.lab.cluster.guest_command import (
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest, Storage
+from deploy.lab.runtime import true_time
 
 
 def visible(storage: Storage, node: str) -> dict[str, dict[str, Any]]:
@@ -41,7 +42,7 @@ def vzdump(machine: Machine, words: list[str]) -> int:
             require_unlocked(guest)
             if guest.lost:
                 raise Refused(f"ERROR: Backup of VM {guest.vmid} failed - no such volume '{guest.lost[0]}'")
-            volid = add(storage, guest, time.time(), is_compressed=options.get("compress") == "zstd")
+            volid = add(storage, guest, true_time(), is_compressed=options.get("compress") == "zstd")
             if notes := options.get("notes-template"):
                 storage.backup_details[volid]["notes"] = notes.replace("{{guestname}}", guest.name)
             name = volid.partition("/")[2]

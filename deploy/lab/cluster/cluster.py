@@ -8,7 +8,6 @@ members change the state instead.
 import json
 import os
 import secrets
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from functools import lru_cache
@@ -31,6 +30,7 @@ from deploy.lab.cluster.membership import corosync_conf
 from deploy.lab.cluster.network import management_address
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.cluster.tasks import log_migrations
+from deploy.lab.runtime import true_time
 
 
 class Cluster:
@@ -93,7 +93,7 @@ class Cluster:
     def read(self) -> ClusterState:
         """A copy of the current state."""
         state = self._written()
-        ha.settle(state, time.time())
+        ha.settle(state, true_time())
         return state
 
     def glance(self) -> ClusterState:
@@ -123,7 +123,7 @@ class Cluster:
         with exclusive(self.document):
             written = self._written()
             state = ClusterState.load(json.loads(written.dump()))
-            ha.settle(state, time.time())
+            ha.settle(state, true_time())
             yield state
             contents.realize(state)
             served_data.follow(state)
@@ -132,7 +132,7 @@ class Cluster:
             servers.write_files(self.directory, state)
             _move_guests(self.pve / "nodes", written, state)
             log_migrations(written, state)
-            now = time.time()
+            now = true_time()
             history.record(self._log, history.moment_of(written, now), history.moment_of(state, now))
             replace_file(self.document, state.dump(), 0o600)
 
@@ -193,7 +193,7 @@ class Cluster:
 
         with self.edit() as state:
             certificates.issue_leaf(self.pve, name, management_address(state.nodes[name]), days=days)
-            state.nodes[name].cert_changed_at = time.time()
+            state.nodes[name].cert_changed_at = true_time()
 
     def authorize(self, line: str) -> None:
         """Authorize a public key for root on every member."""
@@ -237,7 +237,7 @@ class Cluster:
             marker = directory / ".simulated-acme"
             if (name in state.faults.peer_other_cert) == marker.exists():
                 continue
-            node.cert_changed_at = time.time()
+            node.cert_changed_at = true_time()
             if marker.exists():
                 for file in (marker, directory / "pveproxy-ssl.pem", directory / "pveproxy-ssl.key"):
                     file.unlink(missing_ok=True)

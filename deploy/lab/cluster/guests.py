@@ -4,7 +4,6 @@ import json
 import math
 import re
 import sys
-import time
 from contextlib import suppress
 from typing import Any
 
@@ -28,6 +27,7 @@ from deploy.lab.cluster.replication import job_row
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest
 from deploy.lab.cluster.tasks import log_guest_task
+from deploy.lab.runtime import true_time
 
 
 def qm(machine: Machine, words: list[str]) -> int:
@@ -278,7 +278,7 @@ def _migrate(state: ClusterState, guest: Guest, target: str, options: dict[str, 
     for key, name in mapped.items():
         transfers.move_volume(state, guest, key, name, target)
     moved = {key: guest.config.pop(key) for key in mapped}
-    ha.move_guest(state, guest.vmid, target, migrated_at=time.time())
+    ha.move_guest(state, guest.vmid, target, migrated_at=true_time())
     guest.config |= moved
     print(f"2026-03-01 12:00:00 migration finished successfully (duration 00:00:00) of {guest.vmid}")
     return ""

@@ -9,6 +9,7 @@ from typing import Any
 
 from deploy.lab.cluster import contents, history, migration, node_offer, transfers
 from deploy.lab.cluster.state import ClusterNode, ClusterState, HaResource
+from deploy.lab.runtime import true_time
 
 
 def wake_master(state: ClusterState, now: float) -> None:
@@ -117,12 +118,12 @@ def move_guest(state: ClusterState, vmid: int, target: str, *, migrated_at: floa
 
 def status_rows(state: ClusterState, me: str) -> list[dict[str, Any]]:
     """The response of GET /cluster/ha/status/current of the node `me`."""
-    quorate = state.shows_quorum(time.time(), state.timings.quorum_seen, me)
+    quorate = state.shows_quorum(true_time(), state.timings.quorum_seen, me)
     ok = "OK" if quorate else f"No quorum on node '{me}'!"
     rows: list[dict[str, Any]] = [
         {"id": "quorum", "type": "quorum", "node": me, "status": ok, "quorate": int(quorate)}
     ]
-    active, shows_fencing = history.ha_master(state, time.time()), state.release_of(me).shows_fencing
+    active, shows_fencing = history.ha_master(state, true_time()), state.release_of(me).shows_fencing
     if shows_fencing:
         armed = "disarmed" if state.ha_disarmed else "armed" if active else "standby"
         rows.append(
@@ -136,7 +137,7 @@ def status_rows(state: ClusterState, me: str) -> list[dict[str, Any]]:
         )
     if not had_master(state):
         return rows
-    now = int(time.time())
+    now = int(true_time())
     master = active or me
     rows.append(
         {

@@ -2,7 +2,6 @@
 
 import re
 import sys
-import time
 
 from deploy.lab.cluster import ha, node_offer
 from deploy.lab.cluster.guest_command import split
@@ -11,6 +10,7 @@ from deploy.lab.cluster.pvecm import DIED, PMXCFS_DOWN
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import HaResource
 from deploy.lab.cluster.status import Partition
+from deploy.lab.runtime import true_time
 
 USAGE = "USAGE: ha-manager <COMMAND> [ARGS] [OPTIONS]\n"
 MAINTENANCE = "ha-manager crm-command node-maintenance"
@@ -49,7 +49,7 @@ def _set_disarmed(machine: Machine, *, disarmed: bool) -> int:
         if not state.quorate:
             return _die("cfs-lock 'domain-ha' error: no quorum!")
         state.ha_disarmed = disarmed
-        ha.wake_master(state, time.time())
+        ha.wake_master(state, true_time())
     return 0
 
 
@@ -113,8 +113,8 @@ def _set_maintenance(machine: Machine, node: str, *, enabled: bool) -> int:
         return _die("cfs-lock 'domain-ha' error: no quorum!")
     with cluster.edit() as changed:
         set_mode = ha.enter_maintenance if enabled else ha.leave_maintenance
-        set_mode(changed, node, time.time())
-        ha.wake_master(changed, time.time())
+        set_mode(changed, node, true_time())
+        ha.wake_master(changed, true_time())
     return 0
 
 

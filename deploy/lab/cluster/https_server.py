@@ -11,8 +11,8 @@ import re
 import socket
 import ssl
 import struct
-import time
 from base64 import b64encode
+from collections.abc import Callable, Iterable
 from contextlib import suppress
 from email.utils import formatdate
 from pathlib import Path
@@ -21,10 +21,11 @@ from urllib.parse import parse_qsl, unquote
 
 import h11
 import trio
-from attrs import evolve
+from attrs import evolve, frozen
 
 from deploy.lab.cluster import served_certificate
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.locked_file import read_file
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.network import management_address
 from deploy.lab.cluster.request import PMXCFS_DOWN, View, fail_parameters
@@ -32,8 +33,12 @@ from deploy.lab.cluster.routes import answer
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.cluster.tickets import ApiError
 from deploy.lab.cluster.web_shell import serve_terminal
+from deploy.lab.runtime import SIMULATOR, true_time, wait_for_change
 
 MAX_BODY = 512 * 1024
+
+Headers = Iterable[tuple[bytes, bytes]]
+"""The names are in lower case."""
 
 
 async def serve_api(
@@ -53,7 +58,7 @@ async def serve_api(
     async with trio.open_nursery() as nursery:
         server = Server(cluster, node, root, nursery)
         with suppress(FileNotFoundError):
-            server.tls()
+            server.certificate()
         ip = server.ip()
         listener = await _listen(ip, cluster.read().api_port)
         port = listener.socket.getsockname()[1]
@@ -75,6 +80,14 @@ async def _listen(ip: str, port: int) -> trio.SocketListener:
     return listener
 
 
+@frozen
+class Reply:
+    status: int
+    reason: str
+    headers: list[tuple[str, str]]
+    body: bytes
+
+
 class Server:
     def __init__(self, cluster: Cluster, node: str, root: Path | None, nursery: trio.Nursery) -> None:
         self._cluster = cluster
@@ -83,9 +96,9 @@ class Server:
         self._can_change = root is not None and Machine(root).read().by_hand
         self._nursery = nursery
         self._documents = [cluster.document, *([Machine(root).document] if root else [])]
-        self._contexts: dict[bytes | None, ssl.SSLContext] = {}
-        self._former: ssl.SSLContext | None = None
-        """For the old certificate, which some workers of pveproxy serve after a join."""
+        self._contexts: dict[bytes, ssl.SSLContext] = {}
+        self._former: bytes | None = None
+        """The old certificate, which some workers of pveproxy serve after a join."""
         self._old_worker = False
         """Whether the last connection got the old certificate."""
 
@@ -153,14 +166,16 @@ class Server:
         state.expected_votes = state.configured_votes
         return View(state, machine.pve, self._node, machine, self._cluster)
 
-    def tls(self) -> ssl.SSLContext:
-        """The TLS context for the current certificate; without /etc/pve the last one, like pveproxy.
+    def certificate(self) -> bytes:
+        """Return the certificate for a new connection; without /etc/pve the last one, like pveproxy.
 
         After a join the old one is served until pveproxy has reloaded, then both alternate.
         """
         leaf = self._leaf()
         pem = _content(leaf)
-        if pem is None and self._former is not None:
+        if pem is None:
+            if self._former is None:
+                raise FileNotFoundError(leaf)
             return self._former
         if pem not in self._contexts:
             context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -172,10 +187,10 @@ class Server:
         node = state.nodes.get(self._node)
         joined_at = 0.0 if node is None else node.joined_at if node.root else math.inf
         reloaded_at = joined_at + state.timings.old_certificate
-        if self._former is None or time.time() > reloaded_at + state.timings.mixed_certificates:
-            self._former = self._contexts[pem]
+        if self._former is None or true_time() > reloaded_at + state.timings.mixed_certificates:
+            self._former = pem
         self._old_worker = not self._old_worker
-        return self._former if time.time() < reloaded_at or self._old_worker else self._contexts[pem]
+        return self._former if true_time() < reloaded_at or self._old_worker else pem
 
     def _leaf(self) -> Path:
         """The file with the current certificate."""
@@ -187,31 +202,49 @@ class Server:
             before = self._written()
             if self.is_down() is down or (self._can_change and or_leaves not in ("", self.ip())):
                 return
-            while self._written() == before:  # noqa: ASYNC110 - other processes write
-                await trio.sleep(poll_seconds)
+            while self._written() == before:
+                await wait_for_change(poll_seconds)
 
-    def _written(self) -> list[tuple[int, int]]:
-        """Identifies the versions of the files that `is_down` reads. Each write creates a new file."""
-        return [(found.st_ino, found.st_mtime_ns) for found in map(Path.stat, self._documents)]
+    def _written(self) -> list[bytes]:
+        """Return the files that `is_down` reads. Two versions can have the same inode and time."""
+        return [read_file(document) for document in self._documents]
 
     # --- connections --------------------------------------------------------------------------------
 
     async def accept(self, listener: trio.SocketListener) -> None:
-        while True:
-            stream = await listener.accept()
-            if self.is_down():
-                # Too late for a refused connection, so reset it, like a server that is just stopping.
-                stream.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
-                await stream.aclose()
-                return
-            self._nursery.start_soon(self.serve_connection, stream)
+        """Accept connections until cancelled, also after an outage that was too short to be noticed."""
+        simulator, place = SIMULATOR.get(), listener.socket.getsockname()
+        listening = simulator.api_servers if simulator else {}
+        listening[place] = self
+        try:
+            while True:
+                stream = await listener.accept()
+                if self.is_down():
+                    # Too late for a refused connection, so reset it, like a server that is just stopping.
+                    stream.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+                    await stream.aclose()
+                else:
+                    self._nursery.start_soon(self.serve_connection, stream)
+        finally:
+            del listening[place]
+
+    def watch_connection(self) -> Callable[[], bool]:
+        """Return a function that says whether a connection that begins now is still open."""
+        certificate, written = _content(self._leaf()), self._written()
+
+        def is_open() -> bool:
+            nonlocal written
+            before, written = written, self._written()
+            return written == before or (not self.is_down() and _content(self._leaf()) == certificate)
+
+        return is_open
 
     async def serve_connection(self, stream: trio.SocketStream) -> None:
         """Serve one connection until either side closes it."""
         async with stream:
             try:
-                dropped = self._is_dropped(stream.socket.getpeername()[0])
-                context = self.tls()
+                dropped = self.drops_packets_of(stream.socket.getpeername()[0])
+                context = self._contexts[self.certificate()]
             except OSError:
                 return  # the client has left, or the node has no certificate yet
             try:
@@ -224,7 +257,7 @@ class Server:
             except* (trio.BrokenResourceError, h11.RemoteProtocolError):
                 pass  # Errors of a client only affect its own connection, also in a terminal's nursery.
 
-    def _is_dropped(self, peer: str) -> bool:
+    def drops_packets_of(self, peer: str) -> bool:
         state = self._cluster.glance()
         node = state.nodes.get(self._node)
         return self.is_member() and node is not None and node.firewalled and peer not in state.management
@@ -237,31 +270,22 @@ class Server:
                 http.receive_data(bytes(await stream.receive_some(65536)))
             return event
 
-        certificate, written = _content(self._leaf()), self._written()
+        is_open = self.watch_connection()
         while isinstance(request := await receive(), h11.Request):
-            before, written = written, self._written()
-            if written != before and (self.is_down() or _content(self._leaf()) != certificate):
+            if not is_open():
                 return  # pveproxy has stopped, or restarted with another certificate
             body = b""
             while isinstance(part := await receive(), h11.Data):
                 body += part.data
                 if len(body) > MAX_BODY:
                     return
-            status, reason, content = await self._answer(request, body)
-            if status == 200 and request.target.partition(b"?")[0].endswith(b"/vncwebsocket"):
+            reply = await self._respond(request.method, request.target, request.headers, body)
+            if reply.status == 200 and request.target.partition(b"?")[0].endswith(b"/vncwebsocket"):
                 await self._open_terminal(stream, http, request)
                 return
-            headers = [
-                ("Date", formatdate(time.time() + self._cluster.glance().faults.clock_ahead, usegmt=True)),
-                ("Server", "pve-api-daemon/3.0"),
-                ("Cache-Control", "max-age=0"),
-                ("Content-Type", "application/json;charset=UTF-8"),
-                ("Content-Length", str(len(content))),
-                *([("Connection", "close")] if status >= 400 else []),
-            ]
             events = (
-                h11.Response(status_code=status, reason=reason.encode(), headers=headers),
-                h11.Data(data=content),
+                h11.Response(status_code=reply.status, reason=reply.reason.encode(), headers=reply.headers),
+                h11.Data(data=reply.body),
                 h11.EndOfMessage(),
             )
             await stream.send_all(b"".join(http.send(event) or b"" for event in events))
@@ -278,15 +302,46 @@ class Server:
         await stream.send_all(http.send(h11.InformationalResponse(status_code=101, headers=headers)) or b"")
         await serve_terminal(stream, http.trailing_data[0], self.view().machine.root)
 
-    async def _answer(self, request: h11.Request, body: bytes) -> tuple[int, str, bytes]:
+    async def respond_in_task(
+        self, method: bytes, target: bytes, fields: Headers, body: bytes
+    ) -> Reply | None:
+        """Answer a request without a socket, also if the caller leaves. None: the node has stopped."""
+        reply, ended = None, trio.Event()
+
+        async def respond() -> None:
+            nonlocal reply
+            try:
+                reply = await self._respond(method, target, fields, body)
+            finally:
+                ended.set()
+
+        self._nursery.start_soon(respond)
+        await ended.wait()
+        return reply
+
+    async def _respond(self, method: bytes, target: bytes, fields: Headers, body: bytes) -> Reply:
+        status, reason, content = await self._answer(method, target, fields, body)
+        headers = [
+            ("Date", formatdate(true_time() + self._cluster.glance().faults.clock_ahead, usegmt=True)),
+            ("Server", "pve-api-daemon/3.0"),
+            ("Cache-Control", "max-age=0"),
+            ("Content-Type", "application/json;charset=UTF-8"),
+            ("Content-Length", str(len(content))),
+            *([("Connection", "close")] if status >= 400 else []),
+        ]
+        return Reply(status, reason, headers, content)
+
+    async def _answer(
+        self, method: bytes, target: bytes, fields: Headers, body: bytes
+    ) -> tuple[int, str, bytes]:
         """Status, reason phrase and body."""
-        path, _, query = request.target.decode("latin-1").partition("?")
-        headers = {name.decode("latin-1"): value.decode("latin-1") for name, value in request.headers}
+        path, _, query = target.decode("latin-1").partition("?")
+        headers = {name.decode("latin-1"): value.decode("latin-1") for name, value in fields}
         message_in_body = self._cluster.glance().release.message_in_body
         try:
             data = await answer(
                 self.view(),
-                method=request.method.decode("latin-1"),
+                method=method.decode("latin-1"),
                 path=unquote(path),
                 headers=headers,
                 parameters=parameters_in(query, headers.get("content-type", ""), body),

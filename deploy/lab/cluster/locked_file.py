@@ -11,6 +11,8 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
+from deploy.lab.runtime import SIMULATOR
+
 
 def replace_file(path: Path, content: bytes, mode: int = 0o644) -> None:
     """Write the file atomically."""
@@ -18,6 +20,8 @@ def replace_file(path: Path, content: bytes, mode: int = 0o644) -> None:
     draft.write_bytes(content)
     draft.chmod(mode)
     draft.replace(path)
+    if simulator := SIMULATOR.get():
+        simulator.note_change()
 
 
 def read_file(path: Path | str) -> bytes:

@@ -22,6 +22,7 @@ from deploy.lab.cluster.locked_file import exclusive, read_document, replace_fil
 from deploy.lab.cluster.membership import config_version_of
 from deploy.lab.cluster.program_server import program_server
 from deploy.lab.cluster.versions import install_image
+from deploy.lab.runtime import SIMULATOR
 
 SHARED = ("ceph.conf", "corosync.conf", "nodes", "priv", "pve-root-ca.pem", "storage.cfg")
 CLUSTER_ID = "cluster-id"
@@ -32,6 +33,7 @@ PROGRAMS = (
     *("free", "perl", "pmxcfs", "vzdump", "zfs-snapshots", "zstd"),
     *("getent", "ha-manager", "ifreload", "ip", "pct", "pvesh", "pvesm", "pvesr", "pveum", "qm", "qmrestore"),
 )
+SYSTEM_PATH = "/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin"
 CALL_PROGRAM = Path(__file__).with_name("call_program.pl")
 
 
@@ -212,6 +214,14 @@ def install_pve_tools(
     for name in PROGRAMS:
         wrapper = _wrapper(machine.root, name, programs or program_server().address)
         replace_file(machine.root / "usr/local/bin" / name, wrapper.encode(), 0o755)
+
+
+def environment_of(root: Path) -> dict[str, str]:
+    """Return the environment of all processes on a machine."""
+    simulator = SIMULATOR.get()
+    simulated = dict(simulator.environment) if simulator else {}
+    path = [f"{root}/usr/local/sbin", f"{root}/usr/local/bin", simulated.get("PATH"), SYSTEM_PATH]
+    return simulated | {"PROVD_ROOT": str(root), "HOME": f"{root}/root", "PATH": ":".join(filter(None, path))}
 
 
 def stop_daemons(root: Path) -> None:

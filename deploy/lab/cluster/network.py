@@ -13,6 +13,7 @@ from deploy.lab.cluster import servers, switch
 from deploy.lab.cluster.locked_file import read_document
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.state import ClusterNode, ClusterState
+from deploy.lab.runtime import SIMULATOR
 
 Interfaces = Mapping[str, Mapping[str, str]]
 
@@ -43,6 +44,8 @@ def ifreload(machine: Machine, words: list[str]) -> int:
         machine.path(switch.CUT_OFF).unlink(missing_ok=True)
     elif port is not None:
         machine.path(switch.CUT_OFF).touch()
+    if (simulator := SIMULATOR.get()) and machine.root in simulator.ssh_servers:
+        simulator.ssh_servers[machine.root].pause(not is_reached)
     with suppress(FileNotFoundError, ProcessLookupError):
         sshd = int((machine.root / ".sshd.pid").read_text())
         os.kill(sshd, signal.SIGCONT if is_reached else signal.SIGSTOP)

@@ -18,6 +18,7 @@ from pathlib import Path
 from attrs import frozen
 
 from deploy.lab.cluster.program_worker import Worker
+from deploy.lab.runtime import SIMULATOR, Programs
 
 PROJECT = Path(__file__).parents[3]
 
@@ -36,9 +37,14 @@ class ProgramServer:
         self.connection.recv(1)
 
 
+def program_server() -> Programs:
+    """Return the server of the simulator, or that of this process, which the first call starts."""
+    simulator = SIMULATOR.get()
+    return simulator.programs if simulator else _start()
+
+
 @cache
-def program_server() -> ProgramServer:
-    """The server of this process. The first call starts it."""
+def _start() -> ProgramServer:
     address = f"provd-lab-programs-{uuid.uuid4()}"
     connection, lab = socket.socketpair(socket.AF_UNIX, socket.SOCK_SEQPACKET)
     with lab, listen(address) as listener:

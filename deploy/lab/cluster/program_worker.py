@@ -73,11 +73,11 @@ def _work(main: Main, server: socket.socket, close: Sequence[socket.socket]) -> 
         if not request:
             return
         with socket.socket(fileno=descriptors[0]) as caller:
-            status = _run(main, request, caller)
+            status = run_program(main, request, caller)
         server.send(bytes([status & 0xFF]))
 
 
-def _run(main: Main, request: bytes, caller: socket.socket) -> int:
+def run_program(main: Main, request: bytes, caller: socket.socket) -> int:
     root, *words = os.fsdecode(request).split("\0")
     with (
         io.TextIOWrapper(io.BufferedWriter(_Output(caller, 2)), "utf-8", line_buffering=True) as errors,

@@ -3,7 +3,6 @@
 import math
 import secrets
 import sys
-import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -25,6 +24,7 @@ from deploy.lab.cluster.membership import (
 from deploy.lab.cluster.options import Call, Usage, parse
 from deploy.lab.cluster.services import create_cluster, kill_node, meet_members, remove_node, stop_corosync
 from deploy.lab.cluster.status import Partition, cluster_information, membership, quorum_information
+from deploy.lab.runtime import sleep, true_time
 
 DIED = 255  # the exit status of Perl's die() without errno
 COROSYNC_FAILED = (
@@ -92,7 +92,7 @@ def set_expected(machine: Machine, cluster: Cluster, call: Call) -> int:
         least = partition.votes - partition.qdevice_votes + bool(state.qdevice)
         had_quorum, state.expected_votes = state.quorate, max(wanted, least)
         if state.quorate and not had_quorum:
-            state.quorum_regained_at = time.time()
+            state.quorum_regained_at = true_time()
     return 0
 
 
@@ -107,7 +107,7 @@ def addnode(machine: Machine, cluster: Cluster, call: Call) -> int:
         force=call.flag("force"),
     )
     try:
-        check_ready(cluster.read(), time.time(), request.apiversion)
+        check_ready(cluster.read(), true_time(), request.apiversion)
         _wait_for_lock(cluster)
         with cluster.edit() as state:
             if add_node(state, request):
@@ -133,7 +133,7 @@ def create(machine: Machine, cluster: Cluster, call: Call) -> int:
     )
     print("Restart corosync and cluster filesystem", flush=True)
     with cluster.edit() as state:
-        state.read_only_until = time.time() + state.timings.pmxcfs_connects
+        state.read_only_until = true_time() + state.timings.pmxcfs_connects
     if state.faults.corosync_fails:
         stop_corosync(machine)
         sys.stderr.write(COROSYNC_FAILED)
@@ -144,13 +144,13 @@ def create(machine: Machine, cluster: Cluster, call: Call) -> int:
 
 def delnode(machine: Machine, cluster: Cluster, call: Call) -> int:
     try:
-        check_ready(cluster.read(), time.time())
+        check_ready(cluster.read(), true_time())
         _wait_for_lock(cluster)
         state = cluster.read()
         name = find_node(state, machine.read().hostname, call.arguments[0])
         print(f"Killing node {state.nodes[name].nodeid}")
         if kill_node(cluster, name):
-            time.sleep(state.timings.ring_stall)
+            sleep(state.timings.ring_stall)
         else:
             sys.stderr.write("Could not kill node (error = CS_ERR_NOT_EXIST)\n")
         remove_node(cluster, name)
@@ -164,7 +164,7 @@ def remove_qdevice(machine: Machine, cluster: Cluster, call: Call) -> int:
     with cluster.edit() as state:
         for name in sorted(name for name, node in state.nodes.items() if not node.online):
             return _die(f"All nodes must be online! Node {name} is offline, aborting.", DIED)
-        if not state.quorate or state.cfs_lock_busy(time.time()):
+        if not state.quorate or state.cfs_lock_busy(true_time()):
             return _die(lock_failure(state), DIED)
         if not state.qdevice:
             return _die("No QDevice configured!", DIED)
@@ -180,18 +180,18 @@ def remove_qdevice(machine: Machine, cluster: Cluster, call: Call) -> int:
 def updatecerts(machine: Machine, cluster: Cluster, call: Call) -> int:
     me = machine.read()
     state = cluster.read()
-    time.sleep(max(0, state.read_only_until - time.time()))
-    deadline = time.monotonic() + state.timings.quorum_wait
+    sleep(max(0, state.read_only_until - true_time()))
+    deadline = true_time() + state.timings.quorum_wait
     clustered = (machine.pve / "corosync.conf").exists()
     while clustered and not (me.corosync and Partition(state, me.hostname).quorate):
-        if time.monotonic() > deadline:
+        if true_time() > deadline:
             return _die(
                 "got timeout when trying to ensure cluster certificates and base file hierarchy is set up"
                 " - no quorum (yet) or hung pmxcfs?",
                 DIED,
             )
         print("waiting for pmxcfs mount to appear and get quorate...", flush=True)
-        time.sleep(state.timings.quorum_wait / 16)  # 5 s of 80
+        sleep(state.timings.quorum_wait / 16)  # 5 s of 80
         state = cluster.read()
     say = (lambda line: None) if call.flag("silent") else print
     say("(re)generate node files")
@@ -213,7 +213,7 @@ def updatecerts(machine: Machine, cluster: Cluster, call: Call) -> int:
             known_hosts_line = f"{me.hostname} {host_key.read_text()}".encode()
             replace_file(machine.pve / "nodes" / me.hostname / "ssh_known_hosts", known_hosts_line)
         if clustered and state.nodes[me.hostname].joined_at == math.inf:
-            state.nodes[me.hostname].joined_at = state.nodes[me.hostname].cert_changed_at = time.time()
+            state.nodes[me.hostname].joined_at = state.nodes[me.hostname].cert_changed_at = true_time()
     if call.flag("unmerge-known-hosts"):
         say("unmerge SSH known hosts")
         (machine.pve / "priv" / "known_hosts").unlink(missing_ok=True)
@@ -236,15 +236,15 @@ COMMANDS: dict[str, Callable[[Machine, Cluster, Call], int]] = {
 def _wait_for_lock(cluster: Cluster) -> None:
     """Raises `Refused` if the lock on corosync.conf is not free in time."""
     state = cluster.read()
-    deadline = time.monotonic() + state.timings.lock_wait
+    deadline = true_time() + state.timings.lock_wait
     said = -1.0
-    while state.cfs_lock_busy(time.time()):
-        if time.monotonic() > deadline:
+    while state.cfs_lock_busy(true_time()):
+        if true_time() > deadline:
             raise Refused(lock_failure(state))
-        if len(state.nodes) > 1 and time.monotonic() - said > 1:
-            said = time.monotonic()
+        if len(state.nodes) > 1 and true_time() - said > 1:
+            said = true_time()
             sys.stderr.write(f"{LOCK_WAITING}\n")
-        time.sleep(0.02)
+        sleep(0.02)
         state = cluster.read()
 
 

@@ -3,13 +3,13 @@
 import json
 import re
 import sys
-import time
 import uuid
 
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Token
 from deploy.lab.cluster.tickets import Authority
+from deploy.lab.runtime import true_time
 
 ROLES = {"PVEAuditor": ["Datastore.Audit", "Sys.Audit", "VM.Audit"]}
 """The supported privileges of some roles."""
@@ -23,7 +23,7 @@ def pveum(machine: Machine, words: list[str]) -> int:
             case ["user", "token", "list", user, "--output-format", "json"]:
                 names = (name.partition("!") for name in state.tokens)
                 return _print([{"tokenid": name} for owner, _, name in names if owner == user])
-        if time.time() < state.read_only_until or not state.quorate:
+        if true_time() < state.read_only_until or not state.quorate:
             return _die("cfs-lock 'file-user_cfg' error: no quorum!")
         match words:
             case ["user", "delete", user]:
@@ -72,7 +72,7 @@ def _add_token(state: ClusterState, user: str, name: str, expire: int, policy: d
         return _die("400 Parameter verification failed.\ntokenid: Token already exists.")
     if not expire and (most or policy.get("require-expiry") == "1"):
         return _die("the datacenter token policy requires an expiration date")
-    if most and expire > time.time() + most:
+    if most and expire > true_time() + most:
         return _die(f"the expiration date exceeds the maximum token lifetime of {most} seconds")
     state.tokens[token] = Token(secret=str(uuid.uuid4()), expire=expire)
     return _print({"full-tokenid": token, "info": {"privsep": "1"}, "value": state.tokens[token].secret})

@@ -1,12 +1,11 @@
 """`pvesr` (pve-manager 9.2). A job completes at once, and only when it is asked to run."""
 
-import time
-
 from deploy.lab.cluster import contents, transfers
 from deploy.lab.cluster.guest_command import Refused, changing, split
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest, ReplicationJob
+from deploy.lab.runtime import true_time
 
 
 def job_row(job: ReplicationJob) -> dict[str, object]:
@@ -35,11 +34,11 @@ def pvesr(machine: Machine, words: list[str]) -> int:
         elif verb == "run":
             problem = _why_not_run(state, job, machine.read().hostname)
             if guest and not problem:
-                problem = transfers.replicate(state, guest, job, time.time())
+                problem = transfers.replicate(state, guest, job, true_time())
             job.complete = job.complete or not problem
         elif verb == "schedule-now":  # The scheduler skips a disabled job, and only logs a failure.
             if guest and not _why_not_run(state, job, machine.read().hostname):
-                job.complete = not transfers.replicate(state, guest, job, time.time()) or job.complete
+                job.complete = not transfers.replicate(state, guest, job, true_time()) or job.complete
         elif verb == "delete":
             _delete(state, job, options)
         elif verb == "update":

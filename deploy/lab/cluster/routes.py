@@ -2,7 +2,6 @@
 
 import inspect
 import re
-import time
 from collections.abc import Callable, Mapping
 from typing import Any
 
@@ -19,6 +18,7 @@ from deploy.lab.cluster import (
 )
 from deploy.lab.cluster.request import Request, View
 from deploy.lab.cluster.tickets import ROOT, ApiError, Caller, authenticate, token_in
+from deploy.lab.runtime import true_time
 
 BASE = "/api2/json"
 NODE = "/nodes/{node}"
@@ -159,5 +159,5 @@ def _check_way(view: View, name: str) -> None:
         raise ApiError(595, "Connection refused")
     if not node.online:
         raise ApiError(595, "No route to host")
-    if time.time() - node.cert_changed_at < state.timings.cert_cache:
+    if true_time() - node.cert_changed_at < state.timings.cert_cache:
         raise ApiError(596, "tls_process_server_certificate: certificate verify failed")

@@ -9,7 +9,6 @@ import re
 import secrets
 import shutil
 import subprocess
-import time
 from base64 import b32encode
 from pathlib import Path
 
@@ -20,6 +19,7 @@ from deploy.lab.cluster.machine import CLUSTER_ID, Machine
 from deploy.lab.cluster.membership import Refused, config_version_of, delete_node
 from deploy.lab.cluster.network import reaches_members, resolve
 from deploy.lab.cluster.state import ClusterNode, ClusterState
+from deploy.lab.runtime import true_time
 
 UNITS = ("corosync", "pve-cluster", "pve-ha-crm", "pve-ha-lrm", "pvedaemon", "pveproxy")
 LOCAL_PID = "/run/pve-cluster.pid"
@@ -196,7 +196,9 @@ def pmxcfs(machine: Machine, words: list[str]) -> int:
     if machine.read().pve_cluster:
         return 255
     machine.mount_cluster(cluster.pve)
-    daemon = subprocess.check_output(["/bin/sh", "-c", "sleep 600 >/dev/null 2>&1 & echo $!"])
+    daemon = subprocess.check_output(
+        ["/bin/sh", "-c", "sleep 600 >/dev/null 2>&1 & echo $!"], start_new_session=True
+    )
     machine.path(LOCAL_PID).parent.mkdir(exist_ok=True)
     machine.path(LOCAL_PID).write_bytes(daemon)
     return 0
@@ -300,7 +302,7 @@ def remove_node(cluster: Cluster, name: str) -> None:
         if is_writable := state.quorate:
             delete_node(state, name)
         if not state.quorate:  # The new file also ends lowered votes.
-            state.lock_held_until = time.time() + state.timings.lock_expiry
+            state.lock_held_until = true_time() + state.timings.lock_expiry
     if is_writable:
         return
     raise Refused(f"unable to open file '/etc/pve/corosync.conf.new.tmp.{os.getpid()}' - Permission denied")

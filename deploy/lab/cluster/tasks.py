@@ -2,12 +2,12 @@
 
 import os
 import re
-import time
 from pathlib import Path
 
 from attrs import frozen
 
 from deploy.lab.cluster.state import ClusterState, Guest
+from deploy.lab.runtime import true_time
 
 SHAPE = re.compile(
     r"UPID:(?P<node>[^:/]+):(?P<pid>[0-9A-F]{8}):(?P<pstart>[0-9A-F]{8,9}):(?P<starttime>[0-9A-F]{8})"
@@ -49,7 +49,7 @@ def log_guest_task(state: ClusterState, guest: Guest, verb: str) -> None:
     node = state.nodes.get(guest.node)
     if node is None or node.root is None or not Path(node.root, "var/log/pve/tasks").is_dir():
         return
-    prefix, now = "vz" if guest.type == "lxc" else "q" if verb == "migrate" else "qm", int(time.time())
+    prefix, now = "vz" if guest.type == "lxc" else "q" if verb == "migrate" else "qm", int(true_time())
     with Path(node.root, "var/log/pve/tasks/index").open("a") as index:
         upid = Upid(
             node=guest.node, pid=index.tell(), pstart=0, starttime=now, type=prefix + verb, id=str(guest.vmid)

@@ -8,7 +8,6 @@ import hashlib
 import hmac
 import json
 import re
-import time
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 from urllib.parse import quote, unquote
@@ -16,6 +15,7 @@ from urllib.parse import quote, unquote
 from attrs import frozen
 
 from deploy.lab.cluster.state import ClusterState
+from deploy.lab.runtime import true_time
 
 ROOT = "root@pam"
 EVERYTHING = (
@@ -59,18 +59,18 @@ class Authority:
         self._state = state
 
     def ticket(self, user: str) -> str:
-        return self._signed(f"PVE:{user}:{int(time.time()):08X}")
+        return self._signed(f"PVE:{user}:{int(true_time()):08X}")
 
     def tfa_challenge(self, user: str, kinds: Sequence[str]) -> str:
         """The ticket after the first factor, which is only valid for the second one of this user."""
         offer = json.dumps(
             {kind: [0] if kind == "recovery" else True for kind in kinds}, separators=(",", ":")
         )
-        text = f"PVE:!tfa!{quote(offer, safe='')}:{int(time.time()):08X}"
+        text = f"PVE:!tfa!{quote(offer, safe='')}:{int(true_time()):08X}"
         return f"{text}::{self._signature(text + user)}"
 
     def csrf_token(self, user: str) -> str:
-        stamp = f"{int(time.time()):08X}"
+        stamp = f"{int(true_time()):08X}"
         return f"{stamp}:{self._signature(f'{stamp}:{user}')}"
 
     def user_of(self, ticket: str, challenged: str = "") -> str | None:
@@ -86,7 +86,7 @@ class Authority:
         return good and self._is_fresh(stamp)
 
     def _is_fresh(self, stamp: str) -> bool:
-        return -300 < time.time() - int(stamp, 16) < self._state.timings.ticket_lifetime
+        return -300 < true_time() - int(stamp, 16) < self._state.timings.ticket_lifetime
 
     def _signed(self, text: str) -> str:
         return f"{text}::{self._signature(text)}"
@@ -133,7 +133,7 @@ def _token_caller(state: ClusterState, text: str) -> Caller:
     if token is None:
         user, _, short = name.rpartition("!")
         raise _failed(state, f"no such token '{short}' for user '{user}'")
-    if token.expire and token.expire < time.time():
+    if token.expire and token.expire < true_time():
         raise _failed(state, f"token '{name.rpartition('!')[2]}' access expired")
     if not _same(secret, token.secret):
         raise _failed(state, "invalid token value!")

@@ -11,8 +11,10 @@ from attrs import define, field
 from wsproto.connection import Connection, ConnectionType
 from wsproto.events import BytesMessage
 
+from deploy.lab.cluster.machine import environment_of
 from deploy.lab.cluster.request import Request
 from deploy.lab.cluster.tickets import ApiError
+from deploy.lab.runtime import SIMULATOR
 
 PORT = 5900
 TYPED_AHEAD = 4095
@@ -61,8 +63,7 @@ class Terminal:
             hangs_up.unlink()
             return
         ours, theirs = pty.openpty()
-        path = f"{root}/usr/local/bin:{os.environ['PATH']}"
-        environment = {"PROVD_ROOT": str(root), "PATH": path, "TERM": "xterm-256color", "PS1": "root# "}
+        environment = environment_of(root) | {"TERM": "xterm-256color", "PS1": "root# "}
         run = partial(
             trio.run_process,
             ["sh", "-i"],
@@ -75,6 +76,8 @@ class Terminal:
             deliver_cancel=_kill,
         )
         async with trio.lowlevel.FdStream(ours) as screen, trio.open_nursery() as nursery:
+            if simulator := SIMULATOR.get():
+                simulator.terminals.append(screen)
             await nursery.start(run)
             os.close(theirs)
             nursery.start_soon(self._show, screen)

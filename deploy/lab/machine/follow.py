@@ -1,39 +1,31 @@
 """Lets the sshd of a new system follow a new address and a new port."""
 
-import os
 import re
-import signal
 from pathlib import Path
-
-import trio
 
 from deploy.lab.cluster.machine import Machine
 from deploy.lab.machine.programs import LOG
+from deploy.lab.runtime import Place, SshServer, wait_for_change
 
 POLL_SECONDS = 0.2
 
 
-async def follow_settings(root: Path, pid: int, port: int) -> None:
-    """Until cancelled. It keeps `port`, which stands for 22. It reads others at a boot or a reload."""
-    machine, config = Machine(root), root / "etc/ssh/sshd_config"
-    rest = re.sub(r"(?m)^ListenAddress .*\n", "", config.read_text())
-    bound = {f"{machine.read().ip}:{port}"}
+async def follow_settings(root: Path, server: SshServer, place: Place) -> None:
+    """Move `server` until cancelled. It keeps the port of its first `place`, which stands for 22.
+
+    It reads other ports at a boot or a reload.
+    """
+    machine = Machine(root)
+    bound = {place}
     reloads, added = _reloads(root), _added_ports(root)
     while True:
         if (count := _reloads(root)) != reloads:
             reloads, added = count, _added_ports(root)
-        wanted = {f"{machine.read().ip}:{one}" for one in {port, *added}}
-        if wanted != bound and _can_reload(pid):
-            config.write_text("".join(f"ListenAddress {one}\n" for one in wanted) + rest)
-            os.kill(pid, signal.SIGHUP)
+        wanted = {(machine.read().ip, port) for port in {place[1], *added}}
+        if wanted != bound:
+            await server.listen(wanted)
             bound = wanted
-        await trio.sleep(POLL_SECONDS)
-
-
-def _can_reload(pid: int) -> bool:
-    """sshd reports that it listens before it handles SIGHUP, which would end it."""
-    [caught] = re.findall(r"SigCgt:\s*(\w+)", Path(f"/proc/{pid}/status").read_text())
-    return bool(int(caught, 16) & 1 << signal.SIGHUP - 1)
+        await wait_for_change(POLL_SECONDS)
 
 
 def _reloads(root: Path) -> int:

@@ -18,13 +18,14 @@ from attrs import frozen
 
 from deploy.lab.cluster import guests, network, services
 from deploy.lab.cluster.machine import Machine as PveRoot
-from deploy.lab.cluster.machine import stop_daemons
+from deploy.lab.cluster.machine import environment_of, stop_daemons
 from deploy.lab.cluster.systemctl import BOOTING
 from deploy.lab.machine import kernels, paramiko_server, sshd
 from deploy.lab.machine.packages import boot_kernel, running_kernel
 from deploy.lab.machine.processes import kill_process_tree
 from deploy.lab.machine.programs import POWER
 from deploy.lab.machine.root_directory import FIRST_BOOT, FLAG
+from deploy.lab.runtime import SIMULATOR, SshServer
 
 TRIAL_UNIT = "etc/systemd/system/sysinit.target.wants/provd-boot-trial.service"
 TRIAL_SECONDS = 1
@@ -43,19 +44,17 @@ class InstalledSystem:
     @property
     def environment(self) -> dict[str, str]:
         """The environment of all processes on this machine."""
-        own = [str(self.root / "usr/local" / directory) for directory in ("sbin", "bin")]
-        path = [*own, "/usr/local/bin", "/usr/bin", "/bin", "/usr/sbin", "/sbin"]
-        return {"PROVD_ROOT": str(self.root), "HOME": str(self.root / "root"), "PATH": os.pathsep.join(path)}
+        return environment_of(self.root)
 
     async def run_until_stopped(
         self,
         start_up: Callable[[trio.Nursery], Awaitable[None]],
         *,
-        ssh_answers: Callable[[int], None],
+        ssh_answers: Callable[[SshServer | None], None],
     ) -> str:
         """Run the system until a program on it requests `reboot` or `poweroff`, and return that word.
 
-        A cancellation is a power failure. `ssh_answers` gets the pid of sshd when it listens. Then `start_up`
+        A cancellation is a power failure. `ssh_answers` gets the SSH server when it listens. Then `start_up`
         runs in a nursery.
         """
         machine = PveRoot(self.root)
@@ -112,10 +111,14 @@ class InstalledSystem:
         [(shell, script, word)] = re.findall(r"(?m)^ExecStart=(\S+) (\S+) (\S+)$", unit)
         await self.run(["env", f"PROVD_TRIAL_SECONDS={TRIAL_SECONDS}", shell, f"{self.root}{script}", word])
 
-    async def serve_ssh(self, *, task_status: trio.TaskStatus[int] = trio.TASK_STATUS_IGNORED) -> None:
-        """Run an SSH server until cancelled. Reports its pid, or 0 if it runs in this process."""
-        serve = sshd.serve
-        if sshd.find_sshd() is None:
+    async def serve_ssh(
+        self, *, task_status: trio.TaskStatus[SshServer | None] = trio.TASK_STATUS_IGNORED
+    ) -> None:
+        """Run an SSH server until cancelled, and report it."""
+        serve: Callable[..., Awaitable[None]] = sshd.serve
+        if simulator := SIMULATOR.get():
+            serve = simulator.serve_ssh
+        elif sshd.find_sshd() is None:
             self.say(sshd.HOW_TO_GET_IT)
             serve = paramiko_server.serve
         await serve(

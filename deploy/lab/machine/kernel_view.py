@@ -1,6 +1,7 @@
 """Creates ROOT/sys and ROOT/proc with the machine's hardware and kernel command line, and an empty
 ROOT/run."""
 
+import os
 import re
 import shutil
 from collections.abc import Mapping, Sequence
@@ -8,6 +9,7 @@ from pathlib import Path
 
 from deploy.lab.machine.hardware import Hardware
 from deploy.lab.machine.root_directory import write_file
+from deploy.lab.runtime import true_time
 
 SECURE_BOOT = "sys/firmware/efi/efivars/SecureBoot-8be4df61-93ca-11d2-aa0d-00e098032b8c"
 
@@ -52,6 +54,7 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
             root / f"run/udev/{disk.name}", "".join(f"{key}={text}\n" for key, text in disk.udev.items())
         )
     write_file(root / "proc/meminfo", f"MemTotal: {hardware.memory // 1024 * 63 // 64} kB\n")
+    os.utime(root / "proc/meminfo", (true_time(), true_time()))  # The API counts the uptime from it.
     write_file(root / "proc/cmdline", f"BOOT_IMAGE=/boot/vmlinuz {_boot_loader_words(root)}\n")
     vendor = "GenuineIntel" if "Intel" in hardware.cpu_model else "AuthenticAMD"
     processors = (

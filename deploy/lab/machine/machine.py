@@ -22,6 +22,7 @@ from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.https_server import serve_api
 from deploy.lab.cluster.machine import CLUSTER_ID, install_pve_tools
 from deploy.lab.cluster.machine import Machine as PveRoot
+from deploy.lab.cluster.ssh_keys import make_host_keys
 from deploy.lab.cluster.systemctl import BOOTING
 from deploy.lab.machine import sshd
 from deploy.lab.machine.answer_rules import InstallOrder, check_document
@@ -39,7 +40,8 @@ from deploy.lab.machine.old_systems import OldSystems
 from deploy.lab.machine.programs import install_programs
 from deploy.lab.machine.relay import Relay
 from deploy.lab.machine.reports import install_report
-from deploy.lab.machine.root_directory import build_root, make_host_keys
+from deploy.lab.machine.root_directory import build_root
+from deploy.lab.runtime import SshServer
 
 
 class Phase(StrEnum):
@@ -94,7 +96,7 @@ class Machine:
     boots: int = field(init=False, default=0)
     """The number of boots."""
     console: list[str] = field(init=False, factory=list)
-    sshd_pid: int | None = field(init=False, default=None)
+    ssh_server: SshServer | None = field(init=False, default=None)
     shell_reason: str | None = field(init=False, default=None)
     _entered: dict[Phase, trio.Event] = field(init=False, factory=dict)
     _power: trio.CancelScope | None = field(init=False, default=None)
@@ -183,7 +185,7 @@ class Machine:
                     self._say("reboots")
             finally:
                 self._power = None
-                self.sshd_pid = None
+                self.ssh_server = None
                 self._enter(Phase.OFF, "is off")
 
     async def _boot(self) -> bool:
@@ -391,7 +393,7 @@ class Machine:
         (self.root / "root/.wgetrc").write_text(f"bind_address = {ip}\n")
         update_grub = str(self.root / "usr/local/bin/update-grub")
         await trio.run_process([update_grub], stdin=DEVNULL)
-        return machine_id, await make_host_keys(self.root / "etc/ssh", f"root@{order.hostname}")
+        return machine_id, make_host_keys(self.root / "etc/ssh", f"root@{order.hostname}")
 
     def write_boot_loader(self, order: InstallOrder) -> None:
         """Install the boot loader, which makes the disk bootable."""
@@ -418,7 +420,7 @@ class Machine:
             return
         if self.faults.wrong_host_keys_in_webhook:
             with TemporaryDirectory() as elsewhere:
-                keys = await make_host_keys(Path(elsewhere), "root@elsewhere")
+                keys = make_host_keys(Path(elsewhere), "root@elsewhere")
         if self.faults.unreadable_host_key:
             keys = keys | {"rsa": "unknown"}
         if order.filesystem == "zfs" and self._old_systems.has_root_pool:
@@ -466,8 +468,8 @@ class Machine:
             with cluster.edit() as state:
                 state.ssh_port = self.ssh_port
 
-        def ssh_answers(pid: int) -> None:
-            self.sshd_pid = pid
+        def ssh_answers(server: SshServer | None) -> None:
+            self.ssh_server = server
             self._enter(Phase.INSTALLED_SYSTEM, f"is up, SSH answers on {system.ip} port {self.ssh_port}")
 
         self._pve.path(BOOTING).touch()
@@ -477,8 +479,8 @@ class Machine:
     async def _start_up(self, system: InstalledSystem, nursery: trio.Nursery) -> None:
         if switch.port_of(self.directory) is not None:
             await system.run(["ifreload", "-a"])
-        if self.sshd_pid and (self._pve.read().by_hand or system.ssh_port != self.ssh_port):
-            nursery.start_soon(follow_settings, self.root, self.sshd_pid, system.ssh_port)
+        if self.ssh_server and (self._pve.read().by_hand or system.ssh_port != self.ssh_port):
+            nursery.start_soon(follow_settings, self.root, self.ssh_server, (system.ip, system.ssh_port))
         await self._moment(1)
 
         async def start_pveproxy() -> None:

@@ -19,6 +19,7 @@ from deploy.lab.machine import sshd
 from deploy.lab.machine.installed_system import InstalledSystem
 from deploy.lab.machine.programs import install_programs
 from deploy.lab.machine.root_directory import write_file
+from deploy.lab.runtime import SshServer
 
 
 def _say_nothing(line: str) -> None:
@@ -34,7 +35,7 @@ class Member:
     ssh_port: int
     say: Callable[[str], None] = _say_nothing
 
-    sshd_pid: int | None = field(init=False, default=None)
+    ssh_server: SshServer | None = field(init=False, default=None)
     _power: trio.CancelScope | None = field(init=False, default=None)
     _off: trio.Event = field(init=False, factory=trio.Event)
 
@@ -76,15 +77,15 @@ class Member:
                 started = True
                 task_status.started()
 
-        def ssh_answers(pid: int) -> None:
-            self.sshd_pid = pid
+        def ssh_answers(server: SshServer | None) -> None:
+            self.ssh_server = server
 
         with trio.CancelScope() as self._power:
             try:
                 while await system.run_until_stopped(start_up, ssh_answers=ssh_answers) == "reboot":
                     self._say("reboots")
             finally:
-                self._power = self.sshd_pid = None
+                self._power = self.ssh_server = None
                 self._off.set()
                 self._say("is off")
 

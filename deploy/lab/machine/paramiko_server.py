@@ -114,9 +114,9 @@ async def serve(
     ip: str,
     port: int,
     environment: Mapping[str, str],
-    task_status: trio.TaskStatus[int] = trio.TASK_STATUS_IGNORED,
+    task_status: trio.TaskStatus[None] = trio.TASK_STATUS_IGNORED,
 ) -> None:
-    """Serve until cancelled, like `sshd.serve`. Reports 0, because it has no process of its own."""
+    """Serve until cancelled, like `sshd.serve`. It reports no server: it can neither pause nor move."""
     names = ("ssh_host_ed25519_key", "ssh_host_ecdsa_key", "ssh_host_rsa_key")
     keys = [paramiko.PKey.from_path(root / "etc/ssh" / name) for name in names]
     transports: list[paramiko.Transport] = []
@@ -125,7 +125,7 @@ async def serve(
         listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         await listener.bind((ip, port))
         listener.listen()
-        task_status.started(0)
+        task_status.started()
         try:
             while True:
                 connection, _ = await listener.accept()

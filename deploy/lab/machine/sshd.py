@@ -5,15 +5,21 @@ its root directory. This is a simulation, not a sandbox.
 """
 
 import os
+import re
 import shutil
+import signal
 import subprocess
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
+from contextlib import suppress
 from functools import partial
 from pathlib import Path
 
+import psutil
 import trio
+from attrs import frozen
 
 from deploy.lab.machine.processes import kill_process_tree, kill_tree
+from deploy.lab.runtime import Place, SshServer
 
 HOW_TO_GET_IT = (
     "OpenSSH's sshd is not installed, a stand-in written with paramiko takes its place;"
@@ -23,6 +29,36 @@ HOW_TO_GET_IT = (
 
 class SshdFailed(Exception):
     """sshd did not start, or ended unexpectedly. The text has its output."""
+
+
+@frozen
+class OpenSsh:
+    """The `SshServer` of a running sshd."""
+
+    pid: int
+    configuration: Path
+
+    def pause(self, is_paused: bool) -> None:
+        os.kill(self.pid, signal.SIGSTOP if is_paused else signal.SIGCONT)
+
+    def drop_sessions(self) -> int:
+        sessions = psutil.Process(self.pid).children()
+        for session in sessions:
+            with suppress(psutil.NoSuchProcess):
+                session.kill()
+        return len(sessions)
+
+    async def listen(self, places: Collection[Place]) -> None:
+        while not self._can_reload():  # noqa: ASYNC110 - another process
+            await trio.sleep(0.05)
+        rest = re.sub(r"(?m)^ListenAddress .*\n", "", self.configuration.read_text())
+        self.configuration.write_text("".join(f"ListenAddress {ip}:{port}\n" for ip, port in places) + rest)
+        os.kill(self.pid, signal.SIGHUP)
+
+    def _can_reload(self) -> bool:
+        """sshd reports that it listens before it handles SIGHUP, which would end it."""
+        [caught] = re.findall(r"SigCgt:\s*(\w+)", Path(f"/proc/{self.pid}/status").read_text())
+        return bool(int(caught, 16) & 1 << signal.SIGHUP - 1)
 
 
 def find_sshd() -> str | None:
@@ -38,9 +74,9 @@ async def serve(
     ip: str,
     port: int,
     environment: Mapping[str, str],
-    task_status: trio.TaskStatus[int] = trio.TASK_STATUS_IGNORED,
+    task_status: trio.TaskStatus[SshServer] = trio.TASK_STATUS_IGNORED,
 ) -> None:
-    """Run sshd until cancelled. Reports its pid when it listens. Cancelling also kills open sessions.
+    """Run sshd until cancelled. Reports it when it listens. Cancelling also kills open sessions.
 
     Raises `SshdFailed`.
     """
@@ -70,7 +106,7 @@ async def serve(
                 said = (said + chunk)[-4096:]
                 if not listening and b"Server listening on " in said:
                     listening = True
-                    task_status.started(process.pid)
+                    task_status.started(OpenSsh(process.pid, configuration))
         raise SshdFailed(f"sshd on {ip} port {port} ended: {said.decode(errors='replace').strip()}")
 
 

@@ -23,7 +23,7 @@ put() {
         fail "could not write $d/$1"
 }
 this_boot() { cat "$r/proc/sys/kernel/random/boot_id"; }
-now() { cut -d . -f 1 /proc/uptime; }
+now() { cut -d . -f 1 "${PROVD_UPTIME:-/proc/uptime}"; }
 job_of() { systemctl list-jobs --no-legend "$1" 2>/dev/null | grep -F "$1"; }
 lock() { exec 9>"$r/run/provd-boot-trial.lock"; flock -w 600 9 || fail "the trial of the kernel is busy"; }
 unlock() { exec 9>&-; }

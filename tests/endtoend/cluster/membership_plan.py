@@ -6,7 +6,6 @@ at the end.
 """
 
 import sqlite3
-import time
 from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any
@@ -21,6 +20,7 @@ from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk, gpu_node
 from deploy.lab.machine.machine import Machine, Phase
+from deploy.lab.runtime import true_time
 from endtoend.world import Json, World
 from provd.domain.activity import Event
 from provd.domain.operations import Kind as OperationKind
@@ -285,9 +285,9 @@ class Play:
             case Down(member=number):
                 name = f"pve{number % self.plan.members + 1}"
                 if name not in self.cut:
-                    begun = time.time()
+                    begun = true_time()
                     await world.member_down(name)
-                    self.events.append(PowerEvent(name, begun, time.time()))
+                    self.events.append(PowerEvent(name, begun, true_time()))
                     self.cut.add(name)
             case Up(member=number):
                 await self._bring_up(f"pve{number % self.plan.members + 1}")
@@ -339,11 +339,11 @@ class Play:
     # --- power ---
 
     async def _cut(self, machine: Machine, name: str) -> None:
-        begun = time.time()
+        begun = true_time()
         machine.power_off()
         with trio.fail_after(TIMEOUT):
             await machine.wait_phase(Phase.OFF)
-        self.events.append(PowerEvent(name, begun, time.time()))
+        self.events.append(PowerEvent(name, begun, true_time()))
         self.cut.add(name)
 
     async def _switch_on(self, machine: Machine) -> None:

@@ -1,7 +1,5 @@
 """Problems in the cluster while provd changes it: members go down, or an operator makes changes."""
 
-import os
-import signal
 from pathlib import Path
 
 import trio
@@ -225,15 +223,15 @@ async def test_members_that_went_down_while_the_daemon_was_stopped_are_noticed(t
         operation = await world.rebuild(host)
         world.power_on(second)
         await world.reported(operation, Event.OPERATION_WAITS, "nuc1")
-        assert second.sshd_pid
-        os.kill(second.sshd_pid, signal.SIGSTOP)  # it gets the lock, but provd cannot log in
+        assert second.ssh_server
+        second.ssh_server.pause(True)  # it gets the lock, but provd cannot log in
         await world.call("POST", f"/api/operations/{before_it['id']}/cancel")
         await world.until(host, "joining")
         await world.kill()
         world.set_faults(udp_blocked=False)
         await world.member_down("pve3")
         version = world.cluster.read().config_version
-        os.kill(second.sshd_pid, signal.SIGCONT)
+        second.ssh_server.pause(False)
         await world.start()
         await world.reported(operation, Event.JOIN_REFUSED, "only 2 of the cluster's 3 votes")
         assert world.cluster.read().config_version == version

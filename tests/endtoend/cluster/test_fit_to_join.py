@@ -1,15 +1,12 @@
 """A new system joins with the cluster's versions and its own name, and its guests start in due time."""
 
-from functools import partial
-
 import trio
 
 from deploy.lab.cluster import versions
 from deploy.lab.cluster.state import Guest, HaResource, Storage
 from deploy.lab.machine.packages import NEW_KERNEL, OFFER, running_kernel
 from endtoend.cluster.test_members import cluster_with
-from endtoend.forked import start_provd
-from endtoend.world import open_world
+from endtoend.world import open_world, patch_daemons
 from provd.operations.steps import autostart
 from timeouts import TIMEOUT
 
@@ -65,14 +62,13 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
         assert world.cluster.read().ha_maintenance == []
 
 
-def wait_briefly():
-    """Runs in the process of the daemon."""
-    autostart.SETTLE_SECONDS = 0
+def wait_briefly(patch):
+    patch.setattr(autostart, "SETTLE_SECONDS", 0)
 
 
 async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_guests(tmp_path, monkeypatch):
     """The first attempt fails, so the retry has to remember the name."""
-    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=wait_briefly))
+    patch_daemons(monkeypatch, wait_briefly)
     async with open_world(tmp_path, members=2, trusted=True) as world:
         await world.start()
         machine = world.member_machine(3, "Pve3")

@@ -23,9 +23,9 @@ from endtoend.cluster.troubles import (
     WAITS,
     WARNS,
 )
-from endtoend.forked import start_provd
 from endtoend.recovery.faulty_programs import held
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, dry_run, run, running, with_gpu
+from endtoend.world import patch_daemons
 from provd.absence import guests, quorum
 from provd.absence.conditions import CONDITIONS
 from provd.absence.sit_out.checks import final_backup, left_out
@@ -37,8 +37,8 @@ LAST_LOOKS = ("release", "restart_member", "confirm_empty", "confirm_dead")
 HOLDS = "the test holds this step"
 
 
-def hold_last_looks(file, names=LAST_LOOKS):
-    """Runs in the process of the daemon. A step with the last look begins once `file` is gone."""
+def hold_last_looks(file, names=LAST_LOOKS, *, patch):
+    """A step with the last look begins once `file` is gone."""
 
     async def take(step, context):
         if file.exists():
@@ -51,18 +51,18 @@ def hold_last_looks(file, names=LAST_LOOKS):
         steps = [evolve(one, do=partial(take, one)) if one.name in names else one for one in phase.steps]
         return evolve(phase, steps=steps)
 
-    membership_lock.RETRY_SECONDS = 0.1
+    patch.setattr(membership_lock, "RETRY_SECONDS", 0.1)
     for kind, definition in registry.KINDS.items():
-        registry.KINDS[kind] = evolve(definition, phases=[held(phase) for phase in definition.phases])
+        patch.setitem(
+            registry.KINDS, kind, evolve(definition, phases=[held(phase) for phase in definition.phases])
+        )
 
 
 @pytest.fixture
 def hold(tmp_path, monkeypatch):
     file = tmp_path / "hold"
     file.touch()
-    monkeypatch.setattr(
-        "endtoend.world.start_provd", partial(start_provd, before=partial(hold_last_looks, file))
-    )
+    patch_daemons(monkeypatch, hold_last_looks, file)
     return file
 
 

@@ -1,10 +1,5 @@
 """Rebuilds with problems during the join. tests/cluster/join tests the join itself."""
 
-import os
-import signal
-from contextlib import suppress
-from pathlib import Path
-
 from deploy.lab.machine.machine import Machine
 from endtoend.world import Json, World
 from provd.domain.activity import Event
@@ -65,12 +60,7 @@ async def test_a_join_continues_without_its_connection(world: World) -> None:
     world.set_faults(udp_blocked=True)
     machine, operation = await started(world)
     await world.reported(operation, Event.JOIN_WAITS_FOR_QUORUM)
-    assert machine.sshd_pid is not None
-    children = Path(f"/proc/{machine.sshd_pid}/task/{machine.sshd_pid}/children").read_text().split()
-    assert children, "nobody was logged in"
-    for session in children:
-        with suppress(ProcessLookupError):
-            os.kill(int(session), signal.SIGKILL)
+    assert machine.ssh_server.drop_sessions(), "nobody was logged in"
     await world.reported(operation, Event.JOIN_CONNECTION_LOST)
     world.set_faults(udp_blocked=False)
     assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)

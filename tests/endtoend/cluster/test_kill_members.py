@@ -5,20 +5,23 @@ does not move a service, or an sshd is stopped (SIGSTOP).
 """
 
 import signal
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
 import psutil
+import pytest
 import trio
 
 from deploy.lab.cluster.state import HaResource
 from deploy.lab.machine.machine import Machine, Phase
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.world import Json, World
 from provd.domain.activity import Event
 from timeouts import TIMEOUT
+
+pytestmark = pytest.mark.real
 
 WHOLE = {"pve1": True, "pve2": True, "pve3": True}
 
@@ -47,7 +50,7 @@ def send(processes: list[psutil.Process], number: signal.Signals) -> None:
 
 
 def sshd_of(world: World, *names: str) -> list[int]:
-    pids = [world.members[name].sshd_pid for name in names]
+    pids = [world.members[name].ssh_server.pid for name in names]
     assert all(pids), "no sshd of its own"
     return [pid for pid in pids if pid]
 
@@ -80,7 +83,7 @@ async def test_killed_after_each_step(tmp_path: Path) -> None:
 
         with world.cluster.edit() as state:
             state.timings.ha_move = 0.0
-            state.ha_moves_at = dict.fromkeys(state.ha_moves_at, time.time())
+            state.ha_moves_at = dict.fromkeys(state.ha_moves_at, true_time())
         for event in (Event.HOST_REBUILD_STARTED, Event.CLUSTER_SERVICES_DISABLED):
             await world.reported(operation, event)
             await world.restart_killed()
@@ -109,8 +112,8 @@ async def test_killed_after_the_cleanup(tmp_path: Path) -> None:
         world.set_faults(lock_busy=True)
         operation = await world.rebuild(host)
         await world.reported(operation, Event.CLUSTER_REMOVAL_WAITS, "got lock request timeout")
-        assert machine.sshd_pid
-        sessions = [process.pid for process in psutil.Process(machine.sshd_pid).children()]
+        assert machine.ssh_server.pid
+        sessions = [process.pid for process in psutil.Process(machine.ssh_server.pid).children()]
         assert sessions, "provd is not logged in"
         with stopped(*sessions) as processes:
             world.set_faults(lock_busy=False)

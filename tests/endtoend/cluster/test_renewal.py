@@ -3,16 +3,16 @@
 import os
 import sqlite3
 from contextlib import closing
-from datetime import datetime, timedelta
+from datetime import timedelta
 from pathlib import Path
 
 import trio
 
 from deploy.lab.cluster.state import Guest, HaResource
-from deploy.lab.database_writes import when
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.world import Json, World, open_world
+from provd.system import clock
 from timeouts import TIMEOUT
 
 RENEWAL = "/api/cluster/renewal"
@@ -21,8 +21,7 @@ RENEWAL = "/api/cluster/renewal"
 async def until(world: World, *keys: str) -> Json:
     """The renewal, as soon as one of these fields has a value."""
     with trio.fail_after(4 * TIMEOUT):
-        found = await when(
-            world.database.parent,
+        found = await world.watch(
             lambda: world.call("GET", RENEWAL),
             lambda now: any(now["renewal"][key] for key in keys),
             pause=0.4,
@@ -70,7 +69,7 @@ async def test_nothing_is_erased_that_has_outgrown_its_promised_archive(tmp_path
         data = machine.root / "srv/data"
         write_file(data, "small")
 
-        later = datetime.now().astimezone() + timedelta(hours=3)
+        later = clock.now().astimezone() + timedelta(hours=3)
         await world.call("POST", RENEWAL, {"window": f"{later:%H}:00-{later:%H}:30"}, expect=202)
         await world.call("POST", f"{RENEWAL}/pause")
         os.truncate(data, 2 << 20)

@@ -1,7 +1,6 @@
 """A dead member comes back as itself, and its old system stays out."""
 
 import json
-import time
 
 from attrs import evolve
 
@@ -9,6 +8,7 @@ from deploy.lab.cluster.state import Guest, HaResource, Storage
 from deploy.lab.machine import data_disks
 from deploy.lab.machine.hardware import Nic, gpu_node, nuc
 from deploy.lab.machine.root_directory import write_file
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_restore import changed, handmade
 from endtoend.command import provd
 from endtoend.world import open_world
@@ -24,7 +24,7 @@ def add_guests(world):
             Storage(storage="local-lvm", type="lvmthin"),
             Storage(storage="nas", type="nfs", content="images,backup", shared=True),
         ]
-        state.storages[-1].backups = {BACKUP: time.time() - 5 * 3600}
+        state.storages[-1].backups = {BACKUP: true_time() - 5 * 3600}
         for vmid, storage in disks.items():
             state.guests.append(
                 Guest(vmid=vmid, node="pve3", config={"scsi0": f"{storage}:vm-{vmid}-disk-0"})

@@ -1,17 +1,16 @@
 """The guards of a replacement, each with a trouble that begins after its start."""
 
 import sqlite3
-import time
 from contextlib import asynccontextmanager, closing
-from functools import partial
 
 import pytest
 
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import Guest, Storage
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_gate import HOLDS, hold, hold_last_looks  # noqa: F401
 from endtoend.cluster.test_members import cluster_with
-from endtoend.forked import start_provd
+from endtoend.world import patch_daemons
 from provd.domain.activity import Event
 from timeouts import TIMEOUT
 
@@ -28,7 +27,7 @@ async def held_replacement(directory, *, members=2, **request):
             state.storages += [
                 Storage(storage="local-lvm", type="lvmthin"),
                 Storage(
-                    storage="nas", type="nfs", content="backup", shared=True, backups={BACKUP: time.time()}
+                    storage="nas", type="nfs", content="backup", shared=True, backups={BACKUP: true_time()}
                 ),
             ]
             state.guests.append(Guest(vmid=102, node=host["hostname"], status="stopped", config=DISKS))
@@ -70,9 +69,7 @@ async def test_an_old_system_that_returns_late_ends_the_replacement(tmp_path, mo
     """Before the new key, the host becomes its old machine again."""
     held = tmp_path / "hold"
     held.touch()
-    monkeypatch.setattr(
-        "endtoend.world.start_provd", partial(start_provd, before=partial(hold_last_looks, held, {step}))
-    )
+    patch_daemons(monkeypatch, hold_last_looks, held, {step})
     spare = "02:00:00:00:09:09"
     request = {"mac": spare, "cards": {}, "disks": ["SPARE1234"], "force": ["cards"]}
     async with held_replacement(tmp_path, **request) as (world, machine, host, operation):

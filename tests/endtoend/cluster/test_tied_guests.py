@@ -1,20 +1,18 @@
 """Guests that cannot migrate go through a backup, whatever interrupts the rebuild."""
 
 from contextlib import asynccontextmanager
-from functools import partial
 
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Guest, HaResource, Storage
 from deploy.lab.machine import data_disks
 from deploy.lab.machine.root_directory import write_file
-from endtoend.forked import start_provd
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_only_node_advice import until
 from endtoend.recovery.test_servers_first import NAMES, backup_of, replace
 from endtoend.steps import faults
 from endtoend.steps.scenarios import DISKS
-from endtoend.world import open_world
+from endtoend.world import open_world, patch_daemons
 
 FILMS = {
     "rootfs": "local-lvm:vm-140-disk-0,size=8G",
@@ -72,8 +70,7 @@ def assert_is_whole(world):
 
 async def test_the_guests_run_again_after_a_cancellation_and_after_a_useless_backup(tmp_path, monkeypatch):
     broken = tmp_path / "faults" / "leave"
-    breakable = partial(start_provd, before=partial(faults.install, broken.parent))
-    monkeypatch.setattr("endtoend.world.start_provd", breakable)
+    patch_daemons(monkeypatch, faults.install, broken.parent)
     async with node_with_tied_guests(tmp_path) as (world, machine, host):
         async with held([machine.root], "vzdump", "140*") as reached:
             operation = await world.rebuild(host, **CONSENT)

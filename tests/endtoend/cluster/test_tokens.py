@@ -1,6 +1,5 @@
 """provd's API token in a cluster with a token policy."""
 
-import time
 from functools import partial
 
 import pytest
@@ -8,6 +7,7 @@ import trio
 
 from deploy.lab.cluster.pveum import ROLES
 from deploy.lab.cluster.state import Token
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_connect import CONNECTION, access_in, connect, unconnected
 from endtoend.recovery.test_last_node import destroy, install
 from endtoend.updates.small_clusters import cluster_of
@@ -41,7 +41,7 @@ async def test_connects_with_the_longest_lifetime_that_the_policy_allows(unconne
     before = access_in(world)
     await connect(world)
     [token] = world.cluster.read().tokens.values()
-    assert round(max(token.expire - time.time(), 0) / 86400) == days
+    assert round(max(token.expire - true_time(), 0) / 86400) == days
     assert await failure(world) == ""
     assert (await world.call("DELETE", CONNECTION), access_in(world)) == ({"left": []}, before)
 

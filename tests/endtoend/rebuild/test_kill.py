@@ -1,13 +1,10 @@
 """kill -9 during a rebuild: the operation continues after the next start, and finishes."""
 
-from functools import partial
-
 import trio
 
 from endtoend.command import provd
-from endtoend.forked import start_provd
 from endtoend.steps.faults import install
-from endtoend.world import World
+from endtoend.world import World, patch_daemons
 from provd.domain.activity import Event
 from provd.domain.lifecycle import REBUILD_STATES, State
 from timeouts import TIMEOUT
@@ -35,7 +32,7 @@ async def test_a_daemon_killed_after_it_removed_the_temporary_key_finishes(world
     """It cannot log in to the host any more."""
     fault = tmp_path / "remove_key"
     fault.write_text("kill after")
-    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=partial(install, tmp_path)))
+    patch_daemons(monkeypatch, install, tmp_path)
     await world.start()
     machine = world.machine()
     operation = await world.rebuild(await world.register(machine))

@@ -1,7 +1,6 @@
 """A copy counts only after it was read back, and a takeover only after it was verified."""
 
 import io
-from datetime import UTC, datetime
 
 import trio
 
@@ -12,6 +11,7 @@ from endtoend.recovery.test_copies import PATH, copies_on, lose_provd, protected
 from provd.domain.text.secrets import Secret
 from provd.recovery.copy_file import Summary, write_copy
 from provd.recovery.key import new_recovery_key, parse_recovery_key
+from provd.system import clock
 
 __all__ = ["protected", "unconnected"]
 
@@ -28,7 +28,7 @@ async def test_a_node_does_not_keep_a_copy_that_its_disk_has_damaged(protected):
 
 async def test_a_recovery_refuses_the_copy_of_another_cluster(protected):
     world, key = protected
-    copy, summary = io.BytesIO(), Summary(taken_at=datetime.now(UTC), cluster="other", ssh_key=b"")
+    copy, summary = io.BytesIO(), Summary(taken_at=clock.now(), cluster="other", ssh_key=b"")
     write_copy(copy, parse_recovery_key(Secret(key)), summary, {})
     headers = {"Upload-Offset": "0", "Content-Type": "application/octet-stream"}
     assert (await world.client.patch(f"{PATH}/upload", content=copy.getvalue(), headers=headers)).is_success

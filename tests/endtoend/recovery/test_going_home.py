@@ -3,7 +3,6 @@
 import re
 import shlex
 import sqlite3
-import time
 from contextlib import closing
 from functools import partial
 
@@ -13,6 +12,7 @@ from deploy.lab.cluster import contents
 from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from deploy.lab.machine.installed_system import InstalledSystem
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
 from endtoend.recovery.faulty_programs import held
@@ -32,7 +32,7 @@ FILMS = "/mnt/pve/media/films,mp=/films"
 
 def add_guests(state):
     """102 is a file server with a backup. 103 has a replica. 104 runs on pve1, with its disk on 102."""
-    backups = {"nas:backup/vzdump-lxc-102-2026_01_01-03_00_00.tar.zst": time.time() - 3600}
+    backups = {"nas:backup/vzdump-lxc-102-2026_01_01-03_00_00.tar.zst": true_time() - 3600}
     media = {"server": "192.0.2.60", "path": "/mnt/pve/media"}
     state.storages += [
         Storage(storage="fast", type="lvmthin", content="images,rootdir", nodes=["pve3"]),
@@ -42,7 +42,7 @@ def add_guests(state):
         Storage(storage="files", type="nfs", content="images", shared=True, options={"server": "192.0.2.50"}),
         Storage(storage="media", type="nfs", content="rootdir", shared=True, options=media),
     ]
-    config, replicas = {"scsi0": DISK, "usb0": "host=1a86:7523"}, {"pve2": {DISK: time.time() - 300}}
+    config, replicas = {"scsi0": DISK, "usb0": "host=1a86:7523"}, {"pve2": {DISK: true_time() - 300}}
     state.guests += [
         server(
             102, "files", "pve3", "192.0.2.50", rootfs=f"{ROOT},size=1G", mp0=f"{PHOTOS},mp=/photos,size=1G"

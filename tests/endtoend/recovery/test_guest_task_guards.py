@@ -1,8 +1,7 @@
 """A guest task looks again before it moves a guest, and does not trust a command that reports success."""
 
-import time
-
 from deploy.lab.cluster.state import HaResource
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_guest_tasks import PATH, actions, add_guests, dead_member, guest, order
@@ -72,7 +71,7 @@ async def test_a_restore_and_a_start_count_only_if_they_had_their_effect(tmp_pat
         await actions(world)
         await world.power_on_member(machine)
         with world.cluster.edit() as state:
-            state.storages[-1].backups["nas:backup/vzdump-qemu-103-2026_01_01-03_00_00.vma"] = time.time()
+            state.storages[-1].backups["nas:backup/vzdump-qemu-103-2026_01_01-03_00_00.vma"] = true_time()
         await actions(world)
         file = '"$PROVD_ROOT/etc/pve/nodes/pve3/lxc/102.conf"'
         without_disks = f"cp {file}.restoring {file}; exit"

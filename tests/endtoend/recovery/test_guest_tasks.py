@@ -1,11 +1,11 @@
 """What remains to be done for the guests of a dead member, before and after its replacement."""
 
-import time
 from contextlib import asynccontextmanager
 
 import pytest
 
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
 
@@ -23,7 +23,7 @@ CONFIGS = {
 
 
 def add_guests(cluster):
-    backups = {"nas:backup/vzdump-lxc-102-2026_01_01-03_00_00.tar.zst": time.time() - 3600}
+    backups = {"nas:backup/vzdump-lxc-102-2026_01_01-03_00_00.tar.zst": true_time() - 3600}
     with cluster.edit() as state:
         state.storages += [
             Storage(storage="local-lvm", type="lvmthin"),
@@ -36,7 +36,7 @@ def add_guests(cluster):
             guest.lost = [one.partition(",")[0] for one in config.values() if not one.startswith("nas")]
             state.guests.append(guest)
             if vmid in (101, 103):
-                guest.replicas = {"pve2": {f"pool:vm-{vmid}-disk-0": time.time() - 300}}
+                guest.replicas = {"pve2": {f"pool:vm-{vmid}-disk-0": true_time() - 300}}
                 state.replication.append(
                     ReplicationJob(id=f"{vmid}-0", guest=vmid, source="pve3", target="pve2")
                 )
@@ -173,7 +173,7 @@ async def test_a_restore_does_not_let_replication_delete_the_replica(tmp_path):
         await actions(world)
         await world.power_on_member(machine)
         with world.cluster.edit() as state:
-            state.storages[-1].backups["nas:backup/vzdump-qemu-103-2026_01_01-03_00_00.vma"] = time.time()
+            state.storages[-1].backups["nas:backup/vzdump-qemu-103-2026_01_01-03_00_00.vma"] = true_time()
         assert (await actions(world))[103] == ["replica", "restore"]
         assert (await order(world, 103, "restore", start=True))["outcome"] == "done"
         assert (guest(world, 103).status, world.cluster.read().replication[1].disable) == ("running", True)
@@ -226,7 +226,7 @@ async def test_replication_does_not_overwrite_a_system_disk_that_may_have_surviv
             state.storages.append(Storage(storage="local-zfs", type="zfspool"))
             state.guests.append(Guest(vmid=103, node="pve3", config={"scsi0": "local-zfs:vm-103-disk-0"}))
             state.guests[0].status = "stopped"
-            state.guests[0].replicas = {"pve2": {"local-zfs:vm-103-disk-0": time.time() - 86400}}
+            state.guests[0].replicas = {"pve2": {"local-zfs:vm-103-disk-0": true_time() - 86400}}
             state.replication.append(ReplicationJob(id="103-0", guest=103, source="pve3", target="pve2"))
         await world.call("POST", "/api/hosts/1/snapshots")
         await world.power_off(machine)

@@ -1,10 +1,10 @@
 """When no node is left, one comes back with the cluster's configuration."""
 
 import json
-import time
 
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.machine.root_directory import write_file
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_connect import CONNECTION, hosts_of, unconnected
 from endtoend.cluster.test_members import cluster_with
 from endtoend.cluster.test_replace import blockers
@@ -22,7 +22,7 @@ def add_container(world, vmid, node):
         if len(state.storages) == 1:
             nas = Storage(storage="nas", type="nfs", content="backup", shared=True)
             state.storages += [Storage(storage="local-lvm", type="lvmthin"), nas]
-        state.storages[-1].backups[f"nas:backup/vzdump-lxc-{vmid}-2026_01_01-03_00_00.tar.zst"] = time.time()
+        state.storages[-1].backups[f"nas:backup/vzdump-lxc-{vmid}-2026_01_01-03_00_00.tar.zst"] = true_time()
         config = {"rootfs": f"local-lvm:vm-{vmid}-disk-0", "onboot": "1"}
         state.guests.append(Guest(vmid=vmid, node=node, type="lxc", name="wiki", config=config))
 

@@ -15,10 +15,9 @@ from endtoend.cluster.test_renewal import RENEWAL
 from endtoend.cluster.test_renewal import until as until_rollout
 from endtoend.cluster.test_restore import SNIPPET
 from endtoend.command import provd
-from endtoend.forked import start_provd
 from endtoend.recovery.test_copies import login, lose_provd, restore, turn_on, until
 from endtoend.steps.faults import install
-from endtoend.world import open_world
+from endtoend.world import open_world, patch_daemons
 from provd.domain.lifecycle import State
 from timeouts import TIMEOUT
 
@@ -31,9 +30,7 @@ RESUME = "/api/operations/1/resume"
 @pytest.fixture(autouse=True)
 def faults(tmp_path_factory, monkeypatch):
     directory = tmp_path_factory.mktemp("faults")
-    monkeypatch.setattr(
-        "endtoend.world.start_provd", partial(start_provd, before=partial(install, directory))
-    )
+    patch_daemons(monkeypatch, install, directory)
     return directory
 
 

@@ -2,7 +2,6 @@
 
 import json
 import re
-from functools import partial
 
 import trio
 
@@ -13,10 +12,10 @@ from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_connect import CONNECTION, hosts_of, unconnected
 from endtoend.command import provd
-from endtoend.forked import start_provd
 from endtoend.recovery.test_last_node import add_container, destroy
 from endtoend.steps import faults
 from endtoend.updates.small_clusters import cluster_of, dry_run, running
+from endtoend.world import patch_daemons
 from timeouts import TIMEOUT
 
 __all__ = ["unconnected"]
@@ -84,8 +83,7 @@ async def test_it_goes_back_and_moves_with_its_guest_even_with_the_option_cluste
 
 async def test_it_is_rebuilt_with_its_guest_after_a_failed_network_boot(tmp_path, monkeypatch):
     broken = tmp_path / "faults" / "save_cluster"
-    breakable = partial(start_provd, before=partial(faults.install, broken.parent))
-    monkeypatch.setattr("endtoend.world.start_provd", breakable)
+    patch_daemons(monkeypatch, faults.install, broken.parent)
     async with cluster_of(tmp_path, 2) as (world, [machine], [host]):
         path = f"/api/hosts/{host['id']}"
         add_container(world, 101, "pve2")

@@ -1,7 +1,6 @@
 """A node comes back onto a system that the owner has installed, without an image or the internet."""
 
 import json
-from functools import partial
 
 import trio
 
@@ -13,12 +12,12 @@ from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_connect import CONNECTION, hosts_of, unconnected
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
-from endtoend.forked import start_provd
 from endtoend.recovery.test_copies import lose_provd, turn_on
 from endtoend.recovery.test_last_node import add_container, destroy
 from endtoend.recovery.test_servers_first import NAMES, NEWER, post
 from endtoend.steps import faults
 from endtoend.updates.small_clusters import running
+from endtoend.world import patch_daemons
 from timeouts import TIMEOUT
 
 __all__ = ["unconnected"]
@@ -132,8 +131,7 @@ async def test_a_spare_provd_brings_back_the_only_node_and_its_name_server(uncon
 
 async def test_a_broken_attempt_is_no_dead_end(tmp_path, monkeypatch):
     (orders := tmp_path / "faults").mkdir()
-    breakable = partial(start_provd, before=partial(faults.install, orders))
-    monkeypatch.setattr("endtoend.world.start_provd", breakable)
+    patch_daemons(monkeypatch, faults.install, orders)
     async with cluster_with(tmp_path, 2, members=1) as (world, [old], [host]):
         await world.call("POST", f"/api/hosts/{host['id']}/snapshots")
         await world.power_off(old)

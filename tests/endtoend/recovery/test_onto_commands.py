@@ -7,17 +7,15 @@ from functools import partial
 from deploy.lab.cluster.servers import server
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
-from endtoend.forked import start_provd
 from endtoend.recovery.test_last_node import destroy
 from endtoend.recovery.test_only_node_advice import until
 from endtoend.steps import faults
+from endtoend.world import patch_daemons
 
 
 async def test_the_sheets_lead_to_a_new_node_and_to_a_replacement(tmp_path, monkeypatch):
     (orders := tmp_path / "faults").mkdir()
-    monkeypatch.setattr(
-        "endtoend.world.start_provd", partial(start_provd, before=partial(faults.install, orders))
-    )
+    patch_daemons(monkeypatch, faults.install, orders)
     async with cluster_with(tmp_path, 2, members=1) as (world, [machine], [host]):
         run, file = partial(provd, "host", config=world.lab.configuration), tmp_path / "password"
 

@@ -1,8 +1,7 @@
 """The plan of a rescue as it is read from a cluster, and the rescue of single guests from the list."""
 
-import time
-
 from deploy.lab.cluster.state import Guest, Storage
+from deploy.lab.runtime import true_time
 from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.test_guest_tasks import PATH, dead_member, guest, order
 
@@ -14,7 +13,7 @@ async def test_a_guest_comes_from_a_backup_that_only_one_survivor_has(tmp_path):
         config = {"rootfs": "local-lvm:vm-120-disk-0,size=1G", "memory": "64", "dev0": "/dev/ttyUSB0"}
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=120, node="pve3", type="lxc", config=config))
-            backups = {BACKUP: time.time() - 60}
+            backups = {BACKUP: true_time() - 60}
             state.storages.append(
                 Storage(storage="dump", type="dir", content="backup", nodes=["pve2"], backups=backups)
             )

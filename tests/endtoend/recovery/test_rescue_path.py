@@ -2,13 +2,13 @@
 
 import re
 import sqlite3
-import time
 from contextlib import asynccontextmanager, closing
 from functools import partial
 
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_guest_tasks import guest
@@ -26,7 +26,7 @@ def container(vmid, storage="local-lvm", **config):
 def share(name, vmids, **options):
     """It has a backup of each of these containers."""
     names = (f"{name}:backup/vzdump-lxc-{vmid}-2026_01_01-03_00_00.tar.zst" for vmid in vmids)
-    backups, content = dict.fromkeys(names, time.time() - 3600), "images,rootdir,backup"
+    backups, content = dict.fromkeys(names, true_time() - 3600), "images,rootdir,backup"
     return Storage(storage=name, type="nfs", content=content, shared=True, backups=backups, options=options)
 
 

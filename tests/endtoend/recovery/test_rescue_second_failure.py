@@ -1,13 +1,13 @@
 """A rescue during which more has failed than the one node."""
 
 import re
-import time
 
 import pytest
 import trio
 
 from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.servers import server
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_guest_tasks import guest
@@ -35,7 +35,7 @@ async def at_console(world, command):
 
     def shows_quorum():
         state = world.cluster.read()
-        return state.shows_quorum(time.time(), state.timings.quorum_seen, "pve1")
+        return state.shows_quorum(true_time(), state.timings.quorum_seen, "pve1")
 
     await until(shows_quorum)  # /etc/pve follows corosync a moment later.
 

@@ -1,10 +1,10 @@
 """The record of the guests that are servers, as the owner sees and corrects it."""
 
 import json
-import time
 
 from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Storage
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
 from endtoend.recovery.test_health import health
@@ -28,7 +28,7 @@ async def test_a_backup_server_is_recorded_warned_of_and_corrected(tmp_path):
                     content="backup",
                     shared=True,
                     options={"server": address},
-                    backups={f"{name}:backup/{file}": time.time()},
+                    backups={f"{name}:backup/{file}": true_time()},
                 )
             )
 

@@ -1,6 +1,5 @@
 """A replacement brings back the guests that the node itself needs, before what needs them."""
 
-import time
 from contextlib import asynccontextmanager
 
 from deploy.lab.cluster import qdevice, versions
@@ -8,6 +7,7 @@ from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.machine.clients import FAILED_FETCHES
 from deploy.lab.machine.root_directory import write_file
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.test_last_node import install
 
@@ -16,7 +16,7 @@ NEWER = versions.IMAGE | {"pve-manager": "9.1.9"}
 
 
 def backup_of(vmid, storage):
-    return {f"{storage}:backup/vzdump-lxc-{vmid}-2026_01_01-03_00_00.tar.zst": time.time() - 7200}
+    return {f"{storage}:backup/vzdump-lxc-{vmid}-2026_01_01-03_00_00.tar.zst": true_time() - 7200}
 
 
 @asynccontextmanager

@@ -25,6 +25,8 @@ from endtoend.command import provd
 from endtoend.world import TOKEN, Json, World
 from timeouts import TIMEOUT
 
+pytestmark = pytest.mark.real
+
 MIB = 1 << 20
 IDLE, DONE_WITH, BUSY = "02:00:00:00:02:01", "02:00:00:00:02:02", "02:00:00:00:02:03"
 STRANGER = "02:00:00:00:02:99"

@@ -31,6 +31,8 @@ from provd.domain.activity import Event
 from provd.system.keys import Seal
 from timeouts import TIMEOUT
 
+pytestmark = pytest.mark.real
+
 CLUSTER_PASSWORD = f'{uuid4().hex}/cluster+password & "100%"=<b>'
 WRONG_PASSWORD = f'{uuid4().hex}/wrong+password & "100%"=<i>'
 ROOT_PASSWORD_HASH = f"$6$canaryroot${uuid4().hex}/{uuid4().hex}/hash.of/the.root.pwd"

@@ -20,6 +20,8 @@ from provd import __version__
 from provd.system import http_client
 from timeouts import TIMEOUT
 
+pytestmark = pytest.mark.real
+
 
 @pytest.fixture
 def lab(tmp_path: Path) -> Lab:

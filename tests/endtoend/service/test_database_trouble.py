@@ -15,6 +15,8 @@ from endtoend.slow_commit import make_slow_commit
 from endtoend.world import Json, World
 from timeouts import TIMEOUT
 
+pytestmark = pytest.mark.real
+
 INSTALLER = "proxmox-start-auto-installer"
 
 Trouble = Callable[[], AbstractContextManager[None]]

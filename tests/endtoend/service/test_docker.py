@@ -12,6 +12,8 @@ import trio
 from provd.cli.output_file import writing
 from timeouts import TIMEOUT
 
+pytestmark = pytest.mark.real
+
 CHECKOUT = Path(__file__).parents[3]
 DOCKER = f"""
 provd() {{ {shlex.quote(sys.executable)} -m provd "$@"; }}

@@ -6,7 +6,7 @@ from contextlib import closing
 from functools import partial
 
 from endtoend.command import provd
-from endtoend.forked import start_provd
+from endtoend.world import patch_daemons
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.doctor.background import BackgroundChecks
 from provd.images.fetch import Fetcher
@@ -22,11 +22,14 @@ async def fail(*_, **__):
     raise RuntimeError("a bug")
 
 
-def break_tasks():
-    """Runs in the process of the daemon. Each HTTP server fails once, after its start."""
-    retry.FIRST_DELAY = 0.01
-    ClusterMonitor.serve = Notifier.serve = BackgroundChecks.watch = Settings.wait_until_due = fail
-    Fetcher.fetch = fail
+def break_tasks(patch):
+    """Each HTTP server fails once, after its start."""
+    patch.setattr(retry, "FIRST_DELAY", 0.01)
+    patch.setattr(ClusterMonitor, "serve", fail)
+    patch.setattr(Notifier, "serve", fail)
+    patch.setattr(BackgroundChecks, "watch", fail)
+    patch.setattr(Settings, "wait_until_due", fail)
+    patch.setattr(Fetcher, "fetch", fail)
     serve, failures = server.serve, [1, 2]
 
     async def serve_later(app, sockets, *, task_status, **more):
@@ -38,7 +41,7 @@ def break_tasks():
             await fail()
         await serve(app, sockets, task_status=task_status, **more)
 
-    server.serve = serve_later
+    patch.setattr(server, "serve", serve_later)
 
 
 async def problems(world):
@@ -46,7 +49,7 @@ async def problems(world):
 
 
 async def test_failing_tasks_are_shown_and_the_rest_works(world, monkeypatch):
-    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=break_tasks))
+    patch_daemons(monkeypatch, break_tasks)
     await world.start()
     download = {"url": "http://127.0.0.1:1/x.iso", "sha256": "ab" * 32}
     job = await world.call("POST", "/api/images/downloads", download, expect=202)

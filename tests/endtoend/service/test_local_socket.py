@@ -5,10 +5,13 @@ import os
 import stat
 
 import httpx
+import pytest
 
 from endtoend.world import World
 from provd.system.local_socket import NAME
 from timeouts import TIMEOUT
+
+pytestmark = pytest.mark.real
 
 
 async def test_local_users_need_no_token(world: World) -> None:

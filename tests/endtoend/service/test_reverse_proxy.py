@@ -17,6 +17,8 @@ from endtoend.world import World
 from namespaces import appears
 from timeouts import TIMEOUT
 
+pytestmark = pytest.mark.real
+
 DOCUMENT = Path(__file__).parents[3] / "deploy" / "docs" / "security.md"
 
 

@@ -6,12 +6,15 @@ import re
 import sys
 from pathlib import Path
 
+import pytest
 import yaml
 
 from deploy.lab.homelab import prepare
 from deploy.lab.machine.hardware import nuc
 from deploy.lab.machine.reports import system_information
 from namespaces import Namespace, appears, bridge, namespaces, needs_namespaces, plug
+
+pytestmark = pytest.mark.real
 
 MAC = "52:54:00:00:00:07"
 PORT = 8080

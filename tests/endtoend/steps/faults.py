@@ -12,14 +12,15 @@ CAUSE = "the test broke this step"
 ERRORS = {"fail": OutsideFailed, "incomplete": Incomplete}
 
 
-def install(directory):
-    """Runs in the process of the daemon, before it starts."""
+def install(directory, patch):
 
     def breakable(phase):
         return evolve(phase, steps=[evolve(one, do=partial(_take, directory, one)) for one in phase.steps])
 
     for kind, definition in KINDS.items():
-        KINDS[kind] = evolve(definition, phases=[breakable(phase) for phase in definition.phases])
+        patch.setitem(
+            KINDS, kind, evolve(definition, phases=[breakable(phase) for phase in definition.phases])
+        )
 
 
 async def _take(directory, step, context):

@@ -5,17 +5,15 @@ runs. PROVD_ALL_FAULTS=1 runs all, and PROVD_SEED=N draws another sample and oth
 """
 
 import os
-from functools import partial
 from random import Random
 
 import pytest
 import trio
 
 from deploy.lab.machine.data_disks import is_in_use, read_data
-from endtoend.forked import start_provd
 from endtoend.steps.faults import CAUSE, install
 from endtoend.steps.scenarios import FOR_ONLY_NODE, FOR_ONTO, NAME, SCENARIOS, Onto
-from endtoend.world import open_world
+from endtoend.world import open_world, patch_daemons
 from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Kind
 from provd.operations.kinds.registry import KINDS
@@ -56,8 +54,7 @@ def test_each_step_has_a_scenario():
 async def test_a_broken_step_keeps_the_promises(tmp_path, monkeypatch, scene, breaks):
     async with open_world(tmp_path, members=scene.others, trusted=True) as world:
         scenario = scene(world)
-        breakable = partial(start_provd, before=partial(install, scenario.faults))
-        monkeypatch.setattr("endtoend.world.start_provd", breakable)
+        patch_daemons(monkeypatch, install, scenario.faults)
         await world.start()
         await scenario.set_up()
         world.begun = len(world.cluster.history())

@@ -12,12 +12,11 @@ import pytest
 
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_renewal import RENEWAL, until
-from endtoend.forked import start_provd
 from endtoend.steps.faults import install
 from endtoend.steps.scenarios import HOST, NAME, SCENARIOS, RolledRebuild
 from endtoend.steps.test_faults import check_promises
 from endtoend.updates.small_clusters import SHUT_DOWN
-from endtoend.world import open_world
+from endtoend.world import open_world, patch_daemons
 from provd.domain.cluster.renewal import ROLLED
 from provd.domain.operations import Kind
 from provd.operations.kinds.registry import KINDS
@@ -57,8 +56,7 @@ async def archives(world):
 async def test_a_rollout_can_be_resumed(tmp_path, monkeypatch, kind, breaks):
     async with open_world(tmp_path, members=ROLLOUTS[kind].others, trusted=True) as world:
         scenario = ROLLOUTS[kind](world)
-        breakable = partial(start_provd, before=partial(install, scenario.faults))
-        monkeypatch.setattr("endtoend.world.start_provd", breakable)
+        patch_daemons(monkeypatch, install, scenario.faults)
         await world.start()
         await scenario.set_up()
         world.begun = len(world.cluster.history())

@@ -1,11 +1,10 @@
 """Clusters in which provd knows every member, and what the tests of restarts share."""
 
 from contextlib import asynccontextmanager
-from functools import partial
 
 from deploy.lab.cluster.state import Guest
 from endtoend.cluster.test_members import cluster_with
-from endtoend.forked import start_provd
+from endtoend.world import patch_daemons
 
 SHUT_DOWN = {"restart_guests": True, "shut_down_guests": True}
 
@@ -24,15 +23,15 @@ async def cluster_of(directory, *numbers):
         yield world, machines, hosts
 
 
-def _set(values):
+def _set(values, patch):
     for (module, name), value in values.items():
-        setattr(__import__(module, fromlist=[name]), name, value)
+        patch.setattr(__import__(module, fromlist=[name]), name, value)
 
 
 def in_daemon(monkeypatch, module, **values):
     """Sets attributes of a module in the process of each daemon that starts later."""
     wanted = {(module.__name__, name): value for name, value in values.items()}
-    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=partial(_set, wanted)))
+    patch_daemons(monkeypatch, _set, wanted)
 
 
 def with_gpu(vmid, node, *, config=(), **more):

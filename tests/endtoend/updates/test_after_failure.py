@@ -1,15 +1,13 @@
 """What a failed or cancelled restart leaves behind does no harm later."""
 
-from functools import partial
-
 import trio
 
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.machine import Phase
 from endtoend.cluster.test_members import cluster_with
-from endtoend.forked import start_provd
 from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, moments, run, running, with_gpu
+from endtoend.world import patch_daemons
 from provd.cluster.leave.guests import GuestMigration
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed
@@ -17,9 +15,9 @@ from provd.operations.steps.update import reboot
 from timeouts import TIMEOUT
 
 
-def hook(directory):
-    """Runs in the process of the daemon. While the file `hold` exists, a restart waits behind the gate."""
-    install(directory)
+def hook(directory, patch):
+    """While the file `hold` exists, a restart waits behind the gate."""
+    install(directory, patch)
 
     async def arm(context, real=reboot._arm):
         if (directory / "hold").exists():
@@ -31,14 +29,14 @@ def hook(directory):
     async def refuse(*_):
         raise ClusterFailed("vm:100 cannot run there")
 
-    reboot._arm = arm
+    patch.setattr(reboot, "_arm", arm)
     if (directory / "unfit").exists():
-        GuestMigration.require_fit_for_ha = refuse
+        patch.setattr(GuestMigration, "require_fit_for_ha", refuse)
 
 
 def hooked(monkeypatch, directory):
     directory.mkdir()
-    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=partial(hook, directory)))
+    patch_daemons(monkeypatch, hook, directory)
     return directory
 
 

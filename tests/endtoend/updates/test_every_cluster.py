@@ -1,10 +1,10 @@
 """Updates and restarts with guests that cannot move, and in clusters of one and two members."""
 
 import json
-import time
 
 from deploy.lab.cluster.state import Guest, HaResource
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
+from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import until
 from endtoend.command import provd
@@ -130,11 +130,11 @@ async def test_two_members_that_cannot_disarm_ha_are_updated_once_it_has_no_serv
         assert "`mv /etc/pve/ha/resources.cfg " in problems["fencing"]["advice"]
 
         with world.cluster.edit() as state:
-            state.ha_resources, state.ha_idle_at = [], time.time() + 900
+            state.ha_resources, state.ha_idle_at = [], true_time() + 900
         first = await world.call("POST", path, {}, expect=202)
         await world.reported(first, Event.OPERATION_WAITS, "watchdog")
         with world.cluster.edit() as state:
-            state.ha_idle_at = idle_since = time.time() - 1
+            state.ha_idle_at = idle_since = true_time() - 1
         assert (await world.until_over(first))["outcome"] == "done"
         await run(world, f"/api/hosts/{hosts[1]['id']}/update")
 

@@ -4,17 +4,17 @@ from functools import partial
 
 from endtoend.cluster.test_replace import blockers
 from endtoend.command import provd
-from endtoend.forked import start_provd
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, with_gpu
+from endtoend.world import patch_daemons
 from provd.cluster.status import own_guest
 
 
-def hide_cards():
-    own_guest.hides_cards = lambda: True
+def hide_cards(patch):
+    patch.setattr(own_guest, "hides_cards", lambda: True)
 
 
 async def test_it_asks_for_its_guest_before_that_could_be_stopped(tmp_path, monkeypatch):
-    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=hide_cards))
+    patch_daemons(monkeypatch, hide_cards)
     async with cluster_of(tmp_path, 2) as (world, _, [host]):
         with world.cluster.edit() as state:
             state.guests.append(with_gpu(101, "pve2"))

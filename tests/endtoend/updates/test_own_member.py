@@ -11,10 +11,10 @@ from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
 from endtoend.cluster.test_members import cluster_with
-from endtoend.forked import start_provd
 from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, dry_run, running, with_gpu
 from endtoend.updates.test_update import places
+from endtoend.world import patch_daemons
 from provd.store import run_marker
 from provd.system import own_machine
 from timeouts import TIMEOUT
@@ -22,10 +22,10 @@ from timeouts import TIMEOUT
 GUEST_MAC, MEMBER_MAC = "BC:24:11:00:00:77", "02:00:00:00:01:03"
 
 
-def live_in(directory):
-    """Runs in the process of the daemon."""
-    own_machine.SYS_NET, run_marker.CONTAINER = directory / "net", directory / "container"
-    install(directory)
+def live_in(directory, patch):
+    patch.setattr(own_machine, "SYS_NET", directory / "net")
+    patch.setattr(run_marker, "CONTAINER", directory / "container")
+    install(directory, patch)
 
 
 def place_provd(directory, monkeypatch, mac, *, container=False):
@@ -33,9 +33,7 @@ def place_provd(directory, monkeypatch, mac, *, container=False):
     (directory / "net/eth0/address").write_text(mac)
     if container:
         (directory / "container").write_text("lxc")
-    monkeypatch.setattr(
-        "endtoend.world.start_provd", partial(start_provd, before=partial(live_in, directory))
-    )
+    patch_daemons(monkeypatch, live_in, directory)
 
 
 async def end_provd_in(world, directory, step, path, body):

@@ -11,11 +11,12 @@ from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, TOOLS, offer_updates
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import until
 from endtoend.command import provd
-from endtoend.forked import start_provd
 from endtoend.updates.test_update import calls, places
+from endtoend.world import patch_daemons
 from provd.domain.cluster.schedule import Weekday
 from provd.operations import renew_cluster
 from provd.operations.steps.update import reboot
+from provd.system import clock
 
 SCHEDULE = "/api/cluster/update/schedule"
 
@@ -28,7 +29,7 @@ async def command(world, *arguments):
 
 async def open_window(world, minutes_ago):
     """As if the schedule had been set earlier, and provd started during a window."""
-    start = datetime.now().astimezone() - timedelta(minutes=minutes_ago)
+    start = clock.now().astimezone() - timedelta(minutes=minutes_ago)
     window = f"{start:%H:%M}-{start + timedelta(hours=2):%H:%M}"
     await command(world, "set", "every", list(Weekday)[start.weekday()], "--between", window)
     await world.stop()
@@ -44,17 +45,16 @@ async def last_run(world, result):
     return await world.when(partial(world.call, "GET", SCHEDULE), has_it)
 
 
-def run_on_pve3():
-    """Runs in the process of the daemon, like the next one."""
-    renew_cluster.runs_provd = lambda host: host.hostname == "pve3"
+def run_on_pve3(patch):
+    patch.setattr(renew_cluster, "runs_provd", lambda host: host.hostname == "pve3")
 
 
-def wait_briefly():
-    reboot.BOOT_SECONDS = 1
+def wait_briefly(patch):
+    patch.setattr(reboot, "BOOT_SECONDS", 1)
 
 
 async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, monkeypatch):
-    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=run_on_pve3))
+    patch_daemons(monkeypatch, run_on_pve3)
     async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
         with world.cluster.edit() as state:
             state.guests.append(Guest(vmid=100, node="pve2"))
@@ -71,7 +71,7 @@ async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, m
         status = json.loads(await command(world, "show", "-o", "json"))
         assert status["last_run"]["result"] == "done"
         assert "pve3 was not restarted" in status["last_run"]["message"]
-        assert datetime.fromisoformat(status["next_run"]["opens_at"]) > datetime.now().astimezone()
+        assert datetime.fromisoformat(status["next_run"]["opens_at"]) > clock.now().astimezone()
         assert ([two.boots, three.boots], running_kernel(two.root)) == ([boots[0] + 1, boots[1]], NEW_KERNEL)
         assert calls(three, "--force-confold")
         assert places(world) == {100: "pve2"}
@@ -83,7 +83,7 @@ async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, m
 
 
 async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path, monkeypatch):
-    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=wait_briefly))
+    patch_daemons(monkeypatch, wait_briefly)
     async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
         for machine in (two, three):
             offer_updates(machine.root, KERNEL)

@@ -11,12 +11,12 @@ from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, OFFER, TOOLS, offer_
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
 from endtoend.cluster.test_renewal import RENEWAL, until
-from endtoend.forked import start_provd
 from endtoend.recovery.faulty_programs import held
 from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, in_daemon, run, running, with_gpu
 from endtoend.updates.test_scheduled import last_run, open_window
 from endtoend.updates.test_update import UPDATE, calls, places
+from endtoend.world import patch_daemons
 from provd.domain.activity import Event
 from provd.operations.steps.update import reboot, verify
 
@@ -34,7 +34,7 @@ async def failed_update(world):
 
 
 async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
-    monkeypatch.setattr("endtoend.world.start_provd", partial(start_provd, before=partial(install, tmp_path)))
+    patch_daemons(monkeypatch, install, tmp_path)
     async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], hosts):
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), with_gpu(101, "pve2")]
