@@ -21,7 +21,7 @@ from deploy.lab.machine.existing_member import make_existing_member
 from deploy.lab.machine.firmware import DISK
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Machine, Phase
-from deploy.lab.runtime import true_time
+from deploy.lab.runtime import true_time, wait_for_change
 from endtoend.world import World, open_world
 from homelabs import data
 from homelabs.furnishing import ADDRESSES, furnish, jobs_of
@@ -70,7 +70,7 @@ class Site:
         task_status.started()
         if any(one.ha and one.node == self.home.victim for one in self.home.guests):
             while not self.world.cluster.glance().quorate:
-                await trio.sleep(0.1)
+                await wait_for_change(0.1)
             with self.world.cluster.edit() as state:
                 ha.recover(state, self.home.victim)
 
@@ -123,7 +123,7 @@ async def _serve_qnetd(cluster: Cluster, port: int) -> None:
         is_off = cluster.glance().is_silent(address)
         with nullcontext() if is_off else socket.create_server((address, port)):
             while cluster.glance().is_silent(address) == is_off:
-                await trio.sleep(0.2)
+                await wait_for_change(0.2)
 
 
 def _installer(home: Homelab) -> str:

@@ -1,4 +1,6 @@
-"""A few of the drawn homelabs, from Connect to the return. `python -m homelabs` runs any others."""
+"""A few of the drawn homelabs, from Connect to the return. PROVD_HOMELABS=7,20-30 runs others."""
+
+import os
 
 import pytest
 import trio
@@ -13,7 +15,12 @@ from homelabs.trial import findings_in
 from timeouts import TIMEOUT
 
 
-@pytest.mark.parametrize("seed", [3, 19, 21])
+def seeds_in(text):
+    ranges = (word.split("-") for word in text.split(","))
+    return [seed for ends in ranges for seed in range(int(ends[0]), int(ends[-1]) + 1)]
+
+
+@pytest.mark.parametrize("seed", seeds_in(os.environ.get("PROVD_HOMELABS", "3,19,21")))
 async def test_the_forecast_comes_true(tmp_path, seed):
     with trio.fail_after(3 * TIMEOUT):
         assert await findings_in(tmp_path, draw(seed)) == []

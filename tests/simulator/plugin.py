@@ -5,14 +5,14 @@ import os
 import shlex
 from functools import partial
 from pathlib import Path
+from random import Random
 from urllib.parse import quote
 
 import pytest
 
 from deploy.lab.runtime import SIMULATOR
-from simulator.simulation import Simulation
+from simulator.simulation import SEED, Simulation
 
-SEED = int(os.environ.get("PROVD_SEED", "1"))
 SCENARIOS = ("compat", "endtoend", "homelabs", "year")
 """Each async test in these folders is a scenario, unless it has the mark `real`."""
 _SIMULATION = pytest.StashKey()
@@ -23,6 +23,7 @@ def pytest_addoption(parser):
         "--real-sockets", action="store_true", help="run scenarios in real time, with sshd and TLS"
     )
     parser.addoption("--traces", type=Path, metavar="DIR", help="save what provd sends in each scenario")
+    parser.addoption("--sample", type=int, metavar="N", help="run N of the tests, which the seed chooses")
 
 
 def pytest_configure(config):
@@ -42,6 +43,12 @@ def pytest_itemcollected(item):
         item.add_marker("scenario")
     if must_simulate or (item.get_closest_marker("scenario") and not item.config.option.real_sockets):
         item.add_marker(pytest.mark.trio(run=partial(_run, item)))
+
+
+@pytest.hookimpl(trylast=True)
+def pytest_collection_modifyitems(config, items):
+    if count := config.option.sample:
+        items[:] = Random(SEED).sample(items, min(count, len(items)))
 
 
 def _run(item, test, clock, instruments):

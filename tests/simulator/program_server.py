@@ -46,6 +46,9 @@ class ProgramServer:
         self._acceptor = threading.Thread(target=copy_context().run, args=(self._accept,), daemon=True)
         self._acceptor.start()
 
+    def are_idle(self):
+        return not self._calls
+
     def stop_programs(self, root=None):
         """Kill the programs of a machine, or all of them."""
         for call in list(self._calls):

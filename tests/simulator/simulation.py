@@ -6,6 +6,7 @@ tasks sleep too. So the speed of the machine changes no result.
 
 import hashlib
 import math
+import os
 from collections import Counter
 from contextlib import ExitStack, closing
 from contextvars import copy_context
@@ -26,6 +27,8 @@ from simulator.lockstep import Lockstep, StillBusy
 from simulator.program_server import ProgramServer
 from simulator.report import Sent, waiting_tasks
 
+SEED = int(os.environ.get("PROVD_SEED") or 1)
+LIMIT = 7200
 MOST_TURNS = 200_000
 """Of the event loop, while the clock stands still."""
 
@@ -39,7 +42,7 @@ class Simulation:
 
     def __init__(self, seed):
         self.seed, self.trace = seed, []
-        self.limit = 7200
+        self.limit = LIMIT
         """After these simulated seconds, the run counts as a hang."""
         self.execute = ssh.SshServer.execute
         """Runs each SSH command. A test wraps it to let commands fail or hang."""
@@ -48,6 +51,7 @@ class Simulation:
         self.ssh_servers, self.api_servers = {}, {}
         self.serve_ssh = partial(ssh.serve, self)
         self._changes, self._has_changed = ChangeSignal(), False
+        self._messages, self._quiet = 0, trio.lowlevel.ParkingLot()
         self._draws, self._turns, self._hang = Counter(), 0, None
 
     def run(self, main):
@@ -116,7 +120,21 @@ class Simulation:
         """Sleep for half to one and a half times `seconds`, as the seed decides."""
         self._draws[subject] += 1
         drawn = hashlib.md5(repr((self.seed, subject, self._draws[subject])).encode()).digest()
-        await trio.sleep(seconds * (0.5 + int.from_bytes(drawn) / 2**128))
+        self._messages += 1
+        try:
+            await trio.sleep(seconds * (0.5 + int.from_bytes(drawn) / 2**128))
+        finally:
+            self._messages -= 1
+
+    async def skip(self, seconds):
+        """Let time pass in one step, in which each timer fires once. `limit` begins anew.
+
+        Before and after it, all messages arrive and all programs end.
+        """
+        await self._quiet.park()
+        self.limit = self.clock.current_time() + seconds + LIMIT
+        self.clock.advance(seconds)
+        await self._quiet.park()
 
     def record(self, kind, address, text):
         self.trace.append(Sent(self.clock.current_time(), kind, address, text))
@@ -148,12 +166,14 @@ class Simulation:
             elif (next_timer := self.clock.seconds_to_next_timer()) <= 0:
                 self.clock.fire_next_timer()
                 self.settle()
+            elif self._quiet and not self._messages and self.programs.are_idle():
+                self._quiet.unpark()
             else:
                 self._advance(min(next_timer, trio.lowlevel.current_statistics().seconds_to_next_deadline))
 
     def _advance(self, seconds):
         now = self.clock.current_time()
-        if self._hang and now + seconds > 2 * self.limit:
+        if self._hang and now + seconds > self.limit + LIMIT:
             raise Hang(self._hang)  # Tasks ignore their cancellation.
         if seconds == math.inf:
             self._give_up("all tasks wait, and none has a deadline")

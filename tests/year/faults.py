@@ -7,12 +7,17 @@ from deploy.lab.machine.packages import OFFER, lose_subscription
 from provd.cluster.status.machine import describe_command
 from provd.health import pools
 from provd.operations.steps.restore import COMPARE
+from provd.recovery.nodes import DIRECTORY
 from provd.store import leftovers
 from provd.store.cluster import snapshots
-from year.network import COPYING
 from year.oracle import COPIES, NODE, POOLS, SETTINGS, UPDATES, Gap
 
-COMMANDS = {SETTINGS: describe_command(), UPDATES: "dist-upgrade", COPIES: COPYING, POOLS: pools.COMMAND}
+COMMANDS = {
+    SETTINGS: describe_command(),
+    UPDATES: "dist-upgrade",
+    COPIES: f" provd {DIRECTORY} ",
+    POOLS: pools.COMMAND,
+}
 """A part of a command that each duty needs."""
 
 
@@ -25,20 +30,16 @@ async def troubled_duty(duty, how, home, node):
 
 @asynccontextmanager
 async def dead_node(home, node):
-    node.switch(on=False)
-    home.network.changed()
+    await node.switch(on=False)
     yield Gap(NODE, node.name)
-    node.switch(on=True)
-    home.network.changed()
+    await node.switch(on=True)
 
 
 @asynccontextmanager
 async def failing_repository(home, node):
     lose_subscription(node.root)
-    node.answers.clear()
     yield Gap(UPDATES, node.name)
     (node.root / OFFER / "failure").unlink()
-    node.answers.clear()
 
 
 @asynccontextmanager

@@ -1,26 +1,30 @@
 """The real daemon with three nodes and a NAS, and what its owner does."""
 
+import signal
 from base64 import b64encode
 from contextlib import asynccontextmanager
+from functools import partial
+from subprocess import CompletedProcess
 from types import SimpleNamespace
 
+import httpx
 import trio
 import yaml
-from quart import Quart
 
 from deploy.lab import homelab
+from deploy.lab.machine.firmware import DISK
+from deploy.lab.machine.machine import Phase
 from deploy.lab.machines import ALL_MEMBERS
-from provd import daemon
 from provd.profile.restore.archive import Entry
 from provd.profile.saved import trees
-from provd.settings.layers import load_settings
 from provd.store import archives, operations
 from provd.store.content import Writer
 from provd.store.database import now
-from web.shared_routes import SharedRoutes
-from year.clock import HOUR, START, Clock
+from simulator.clock import START
+from simulator.daemon import SimulatedDaemon
+from year.clock import HOUR, Clock
 from year.nas import Nas
-from year.network import HEARTBEAT, TARGET, Network
+from year.target import Target
 
 TOKEN = "the-api-token-of-the-owner-for-one-year"
 STRIDE = 8 * HOUR
@@ -34,33 +38,56 @@ def is_in_window(at):
     return at.weekday() == 3 and 2 <= at.hour < 5
 
 
+class Node:
+    def __init__(self, lab, spec, nursery):
+        self._machine, self._nursery = lab.machine(spec, pace=0, say=None), nursery
+        self._machine.boot_order.put_first(DISK)
+        self.name, self.root = spec.hostname, self._machine.root
+        self.troubles = {}
+        """By a part of a command: whether it `fails` or `hangs`."""
+
+    async def switch(self, *, on):
+        if on:
+            self._nursery.start_soon(self._machine.run_until_off)
+        else:
+            self._machine.power_off()
+        await self._machine.wait_phase(Phase.IDLE if on else Phase.OFF)
+
+
 class Home:
-    def __init__(self, directory, mock_clock, patch, nursery):
+    def __init__(self, directory, simulation, patch, nursery):
         specs = sorted((one for one in ALL_MEMBERS if one.hostname), key=lambda one: one.hostname)
         self.lab = homelab.prepare(directory, port=homelab.free_port(), members=0, specs=tuple(specs))
         self.state_dir, self.runtime_dir = directory / "state", directory / "run"
-        self.clock = Clock(mock_clock, patch)
-        self.nas = Nas(directory, self.clock, patch)
-        self.network = Network(self.lab, self.clock, patch, self._is_changing)
-        self.nodes = list(self.network.nodes.values())
+        self.clock, self.nas = Clock(simulation), Nas(directory, patch)
+        self.target = Target(self.clock)
+        self.nodes = [Node(self.lab, spec, nursery) for spec in specs]
         self.host_ids = {}
-        self.parts = self.recovery_key = self._app = self._running = None
-        self._nursery = nursery
-        self._environ = {"PROVD_API_TOKEN": TOKEN, "RUNTIME_DIRECTORY": str(self.runtime_dir)}
-        create_app = daemon.create_app
+        self.recovery_key = self._daemon = None
+        self._simulation, self._nursery = simulation, nursery
+        simulation.execute = partial(self._execute, simulation.execute)
 
-        def keep_app(parts):
-            self.parts, self._app = parts, create_app(parts)
-            return self._app
+    @property
+    def parts(self):
+        return self._daemon.parts
 
-        patch.setattr(daemon, "create_app", keep_app)
-        patch.setattr(Quart, "url_map_class", SharedRoutes)
+    async def _execute(self, execute, server, command, stdin):
+        [node] = (node for node in self.nodes if node.root == server.root)
+        trouble = next((how for part, how in node.troubles.items() if part in command), None)
+        if trouble == "hangs":
+            await trio.sleep_forever()
+        if trouble == "fails":
+            return CompletedProcess(command, 1, b"", b"Input/output error")
+        return await execute(server, command, stdin)
 
     async def set_up(self):
-        targets = {"owner": {"webhook": TARGET, "secret": b64encode(bytes(32)).decode()}}
+        for node in self.nodes:
+            await node.switch(on=True)
+        url = await self.target.start(self._nursery)
+        targets = {"owner": {"webhook": f"{url}/alarms", "secret": b64encode(bytes(32)).decode()}}
         settings = yaml.safe_load(self.lab.configuration.read_text())
         del settings["credentials"]["cluster_password_file"]
-        settings |= {"notify": targets, "heartbeat": {"url": HEARTBEAT}}
+        settings |= {"notify": targets, "heartbeat": {"url": f"{url}/heartbeat"}}
         self.lab.configuration.write_text(yaml.safe_dump(settings))
         await self.start()
         for spec in self.lab.specs:
@@ -72,27 +99,23 @@ class Home:
         await self.call("PUT", SCHEDULE_PATH, SCHEDULE)
         await self.call("POST", "/api/recovery/check")
         await self.linger()
-        self.network.notifications.clear()  # They say that copies are off, and what the first forecast lacks.
+        self.target.notifications.clear()  # They say that copies are off, and what the first forecast lacks.
         await self.linger()
 
     async def start(self):
-        async def run():
-            with trio.CancelScope() as self._running:
-                await daemon.run(load_settings(self.lab.configuration, self._environ), self._environ)
-            assert self._running.cancel_called, "a signal to the test has stopped the daemon"
-            trio.lowlevel.remove_instrument(self.parts.loop_delay)
-            self.parts = None
-
-        self._nursery.start_soon(run)
-        await self.clock.until(lambda: self.parts)
+        environ = {"PROVD_API_TOKEN": TOKEN, "RUNTIME_DIRECTORY": str(self.runtime_dir)}
+        log = self.lab.directory / "provd.log"
+        self._daemon = SimulatedDaemon(self._simulation, self.lab.configuration, log=log, environ=environ)
+        await self._daemon.wait_started()
+        assert self.parts, log.read_text()
         await self.linger()
 
     async def stop(self):
-        self._running.cancel()
-        await self.clock.until(lambda: self.parts is None)
-        while self.clock.hanging:  # Threads end with their process.
+        self._daemon.send_signal(signal.SIGTERM)
+        assert await self._daemon.wait() == 0
+        while self.nas.hanging:  # Threads end with their process.
             self.nas.release()
-            await self.clock.settle()
+            await self.clock.skip(0)
 
     async def stride(self, length):
         """Strides end at fixed times of the day, so that one of them is in the schedule's window."""
@@ -117,20 +140,20 @@ class Home:
         return any(not one.paused for one in active) or self.parts.recovery.handover.is_owed
 
     async def request(self, method, path, body=None):
-        headers = {"authorization": f"Bearer {TOKEN}", "host": self.lab.public_url.removeprefix("http://")}
-        options = {"method": method, "headers": headers} | ({} if body is None else {"json": body})
-        return await self.clock.finish(lambda: self._app.test_client().open(path, **options))
+        headers = {"authorization": f"Bearer {TOKEN}"}
+        async with httpx.AsyncClient(headers=headers, trust_env=False, verify=False, timeout=3600) as client:
+            return await client.request(method, self.lab.public_url + path, json=body)
 
     async def call(self, method, path, body=None):
         response = await self.request(method, path, body)
-        assert response.status_code < 300, await response.get_data()
-        return await response.get_json()
+        assert response.status_code < 300, response.content
+        return response.json() if response.content else None
 
     async def saved(self, node, path):
         """The content of a file that the owner can download, or None."""
         url = f"/api/hosts/{self.host_ids[node.name]}/files/download?path={path}"
         response = await self.request("GET", url)
-        return await response.get_data() if response.status_code == 200 else None
+        return response.content if response.status_code == 200 else None
 
     async def archive(self, node, path, content):
         """Leave an archive as a rebuild does."""
@@ -142,14 +165,14 @@ class Home:
 
 
 @asynccontextmanager
-async def open_home(directory, mock_clock, patch):
+async def open_home(directory, simulation, patch):
     async with trio.open_nursery() as nursery:
-        home = Home(directory, mock_clock, patch, nursery)
+        home = Home(directory, simulation, patch, nursery)
         try:
             await home.set_up()
             yield home
         finally:
+            simulation.note_waits()
             home.nas.hangs = False
             home.nas.release()
-            mock_clock.rate = 1  # The daemon's shutdown has time limits.
             nursery.cancel_scope.cancel()

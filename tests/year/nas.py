@@ -10,10 +10,11 @@ CALLS = {os: ("stat", "lstat", "open", "listdir", "scandir", "utime"), io: ("ope
 
 
 class Nas:
-    def __init__(self, directory, clock, patch):
+    def __init__(self, directory, patch):
         self.disk, self.mount_point = directory / "nas-disk", directory / "nas-mount"
         self.hangs = False
-        self._clock = clock
+        self.hanging = []
+        """The events for which threads wait."""
         self.disk.mkdir()
         self.mount_point.symlink_to(self.disk)
         for module, names in CALLS.items():
@@ -22,14 +23,14 @@ class Nas:
 
     def release(self):
         """End the calls that hang. They fail if the NAS is still off."""
-        while self._clock.hanging:
-            self._clock.hanging.pop().set()
+        while self.hanging:
+            self.hanging.pop().set()
 
     def _guarded(self, call):
         def guarded(*arguments, **options):
             if self.hangs and arguments and str(arguments[0]).startswith(str(self.mount_point)):
                 assert threading.current_thread() is not threading.main_thread(), "the event loop hangs"
-                self._clock.hanging.append(released := threading.Event())
+                self.hanging.append(released := threading.Event())
                 released.wait()
                 if self.hangs:
                     raise OSError(errno.EIO, os.strerror(errno.EIO))

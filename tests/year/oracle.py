@@ -1,13 +1,16 @@
 """Judges provd by what the target has received and by the files. It reads none of provd's own verdicts."""
 
 import os
+import sys
 from collections import Counter
 from datetime import timedelta
+from traceback import walk_stack
 from typing import NamedTuple
 
 from deploy.lab.machine.packages import OFFER
 from provd.recovery.nodes import DIRECTORY
-from year.clock import DAY, START
+from simulator.clock import START
+from year.clock import DAY
 from year.home import STRIDE, is_in_window
 
 NODE, SETTINGS, UPDATES, COPIES, POOLS = "node", "settings", "updates", "copies", "pools"
@@ -45,6 +48,12 @@ class Gap(NamedTuple):
 
 def is_alarm(notification):
     return notification["event"] not in GOOD_NEWS | ENDINGS
+
+
+def _busy_threads():
+    """Count Trio's worker threads that have a job, also an abandoned one."""
+    stacks = map(walk_stack, sys._current_frames().values())
+    return sum(any(frame.f_code.co_name == "worker_fn" for frame, _ in stack) for stack in stacks)
 
 
 class Oracle:
@@ -96,11 +105,11 @@ class Oracle:
         self._check_copies()
         self._check_updates(is_calm)
         if is_calm:
-            beats = self.home.network.heartbeats
+            beats = self.home.target.heartbeats
             self.require(beats and self.clock.now - beats[-1] < STRIDE, "the heartbeat has stopped")
         files = [file for place in (self.home.state_dir, *self._places.values()) for file in place.rglob("*")]
         self._bound("MB", round(sum(file.stat().st_size for file in files) / 1e6, 1))
-        self._bound("threads", self.clock.threads)
+        self._bound("threads", _busy_threads())
         self._bound("new descriptors", len(os.listdir("/proc/self/fd")) - self._descriptors)
 
     async def check_saved_files(self):
@@ -127,7 +136,7 @@ class Oracle:
         )
 
     def _check_notifications(self, is_calm):
-        now, received = self.clock.now, self.home.network.notifications
+        now, received = self.clock.now, self.home.target.notifications
         for one in received[self._read :]:
             print(f"{one['at']:%F %R}   {one['event']} {(one['concern'] or {}).get('id', '')}: {one['text']}")
             if is_alarm(one):

@@ -7,8 +7,9 @@ from random import Random
 
 from deploy.lab.machine.packages import offer_updates
 from deploy.lab.machine.root_directory import write_file
+from simulator.clock import START
 from year import faults
-from year.clock import DAY, START
+from year.clock import DAY
 from year.home import SCHEDULE_PATH, STRIDE, is_in_window
 from year.oracle import ARCHIVED, CLOCK, EDITED, OLD_STATE, PAUSE, Gap, Oracle
 
@@ -88,10 +89,10 @@ class Story:
 
     async def dead_target(self):
         self._say("the target is dead")
-        self.home.network.target_works, self.oracle.can_tell_since = False, None
+        self.home.target.works, self.oracle.can_tell_since = False, None
         await self._pass(self._random.randint(12, 14) * STRIDE)
         self._say("the target works")
-        self.home.network.target_works, self.oracle.can_tell_since = True, self.clock.now
+        self.home.target.works, self.oracle.can_tell_since = True, self.clock.now
         await self._pass(STRIDE)
 
     async def paused_operation(self):
@@ -103,7 +104,7 @@ class Story:
             self._say(f"provd's machine restarts during an update of {node.name}")
             shutil.rmtree(home.runtime_dir)
             node.troubles.clear()
-            home.network.target_works = False
+            home.target.works = False
             self.oracle.begin(Gap(PAUSE, node.name))
         await self.dead_target()
         await home.call("POST", f"/api/operations/{update['id']}/resume")
@@ -122,13 +123,13 @@ class Story:
         error = next(one for one in errors if is_in_window(self.clock.now + one))
         async with self._random.choice([self._stopped, AsyncExitStack])():
             self._say(f"provd's clock is wrong by {error}")
-            self.clock.error = error
+            self.clock.set_error(error)
             self.oracle.begin(Gap(CLOCK))
         await self.home.linger()
         self.oracle.look()
         await self._pass(4 * STRIDE)
         self._say("provd's clock is right")
-        self.clock.error *= 0
+        self.clock.set_error(0 * DAY)
         await self._pass(5 * STRIDE)
 
     async def old_backup(self):
@@ -156,8 +157,6 @@ class Story:
         if not oracle.offers:
             offer_updates(node.root, [("tzdata", "1", f"{now:%Y.%j}")])
             oracle.offers.add(node)
-        node.answers.clear()
-        node.settings.clear()
         if oracle.archived_at is None:
             await self.home.archive(self.home.nodes[0], ARCHIVED, b"the only copy")
             oracle.archived_at = now

@@ -8,7 +8,6 @@ import pytest
 from year.home import open_home
 from year.story import Story
 
-SEED = int(os.environ.get("PROVD_SEED", "1"))
 DAYS = int(os.environ.get("PROVD_DAYS", "0"))
 
 
@@ -21,18 +20,18 @@ def machine_in_utc():
     time.tzset()
 
 
-async def test_a_healthy_cluster_sends_no_alarm(tmp_path, mock_clock, monkeypatch):
-    async with open_home(tmp_path, mock_clock, monkeypatch) as home:
-        story = Story(home, SEED)
+async def test_a_healthy_cluster_sends_no_alarm(tmp_path, simulation, monkeypatch):
+    async with open_home(tmp_path, simulation, monkeypatch) as home:
+        story = Story(home, simulation.seed)
         await story.healthy(DAYS or 8)
     print(f"peaks: {dict(story.oracle.peaks)}")
     assert story.oracle.violations == {}
-    assert home.network.notifications, "the target hears of the updates"
+    assert home.target.notifications, "the target hears of the updates"
 
 
-async def test_mixed_faults_reach_the_owner_and_lose_nothing(tmp_path, mock_clock, monkeypatch):
-    async with open_home(tmp_path, mock_clock, monkeypatch) as home:
-        story = Story(home, SEED)
+async def test_mixed_faults_reach_the_owner_and_lose_nothing(tmp_path, simulation, monkeypatch):
+    async with open_home(tmp_path, simulation, monkeypatch) as home:
+        story = Story(home, simulation.seed)
         await story.mixed(DAYS or 20)
     oracle = story.oracle
     print(f"peaks: {dict(oracle.peaks)}; {oracle.gaps_told} gaps told within {oracle.longest_delay}")

@@ -17,6 +17,7 @@ from endtoend.world import open_world, patch_daemons
 from provd.domain.lifecycle import SETTLED
 from provd.domain.operations import Kind
 from provd.operations.kinds.registry import KINDS
+from simulator.simulation import SEED
 from timeouts import TIMEOUT
 
 FAULTS = ("fail", "cancel", "kill")
@@ -29,7 +30,7 @@ def cases():
     if os.environ.get("PROVD_ALL_FAULTS"):  # `test_onto.py` is its sample.
         chosen.append(("onto", KINDS[Kind.REPLACE], Onto))
     for kind, definition, scene in chosen:
-        random = Random(f"{kind} {os.environ.get('PROVD_SEED')}")
+        random = Random(f"{kind} {SEED}")
         names = [name for name in definition.steps if name not in scene.lacks]
         if os.environ.get("PROVD_ALL_FAULTS"):
             plans = {fault: dict.fromkeys(names, fault) for fault in FAULTS}

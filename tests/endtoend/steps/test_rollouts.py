@@ -20,6 +20,7 @@ from endtoend.world import open_world, patch_daemons
 from provd.domain.cluster.renewal import ROLLED
 from provd.domain.operations import Kind
 from provd.operations.kinds.registry import KINDS
+from simulator.simulation import SEED
 
 ROLLOUTS = {**SCENARIOS, Kind.REBUILD: RolledRebuild}
 FAULTS = ("fail", "cancel")
@@ -33,7 +34,7 @@ REQUESTS = {
 
 def cases():
     for kind in ROLLED:
-        random = Random(f"{kind} {os.environ.get('PROVD_SEED')}")
+        random = Random(f"{kind} {SEED}")
         names = [name for name in KINDS[kind].steps if name not in ROLLOUTS[kind].lacks]
         every = [(name, fault, random.choice(["before", "after"])) for name in names for fault in FAULTS]
         if os.environ.get("PROVD_ALL_FAULTS"):

@@ -1,5 +1,0 @@
-import sys
-
-from homelabs.runner import main
-
-sys.exit(main())
