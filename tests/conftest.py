@@ -85,18 +85,26 @@ WORKERS = {
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("filterwarnings", known_warnings.FILTER)
-    config.addinivalue_line("markers", "full: left out by `deploy/test --quick`")
+    for tier in tiers.TIERS:
+        config.addinivalue_line("markers", f"{tier}: see tests/tiers.py")
     # Servers such as nginx are not in the PATH of an ordinary user.
     os.environ["PATH"] += ":/usr/sbin:/sbin"
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
-    if tiers.is_full(item):
-        item.add_marker("full")
+    item.add_marker(tiers.tier_of(item))
 
 
-@pytest.hookimpl(trylast=True)
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+@pytest.hookimpl(wrapper=True)
+def pytest_collection_modifyitems(session: pytest.Session, items: list[pytest.Item]) -> Iterator[None]:
+    has_all = session.config.args_source is pytest.Config.ArgsSource.TESTPATHS and not session.testsfailed
+    if has_all and (renamed := tiers.unmatched(items)):
+        raise pytest.UsageError(f"tests/tiers.py names tests that do not exist: {', '.join(renamed)}")
+    yield
+    _begin_with_long_tests(items)
+
+
+def _begin_with_long_tests(items: list[pytest.Item]) -> None:
     """Let each worker begin with long tests, so that only short ones are left for the end.
 
     Virtual machines run one after the other, because they slow each other down. pytest-xdist gives each

@@ -1,4 +1,4 @@
-"""Which tests `deploy/test --quick` leaves out. They get the mark `full`."""
+"""Sorts each test into `quick`, `full` or a part of `deploy/test --soak`. It gets a mark of that name."""
 
 import shutil
 from pathlib import Path
@@ -28,6 +28,30 @@ FIXTURES = {"sshd"}
 """They skip their tests without a program of the system."""
 ONE_REBUILD = "tests/endtoend/rebuild/test_rebuild.py::test_a_machine_becomes_a_member"
 
+SOAK = {
+    "soak_browser": ("browser/",),
+    "soak_debian": ("nodes/", "service/"),
+    "soak_firmware": ("firmware/", "live_system/test_guest.py"),
+    "soak_fuzz": ("web/test_fuzz.py",),
+    "soak_year": ("year/",),
+}
+"""The beginnings of the tests' IDs."""
+NOT_SOAK = (
+    "browser/test_first_hour.py",
+    "browser/test_journey.py",
+    "browser/test_live.py",
+    "browser/test_safety.py",
+    "firmware/test_rebuild.py::test_a_host_goes_from_rebuild_to_ready",
+    "firmware/test_wipe.py",
+    "nodes/test_judge.py",
+    "nodes/test_rebuild.py::test_each_difference_was_announced[0-",
+    "nodes/test_update.py",
+    "nodes/test_versions.py",
+    "service/test_service.py::test_package",
+)
+"""`deploy/test` keeps these, so that it tests each real component."""
+TIERS = ("quick", "full", *SOAK)
+
 
 def needs(*programs):
     """Skips a test without these programs. Each test can rely on git, curl, openssl and OpenSSH's client."""
@@ -35,7 +59,22 @@ def needs(*programs):
     return pytest.mark.skipif(bool(missing), reason=f"missing: {', '.join(missing)}")
 
 
-def is_full(item):
+def tier_of(item):
+    test = item.nodeid.removeprefix("tests/")
+    for part, beginnings in SOAK.items():
+        if test.startswith(beginnings) and not test.startswith(NOT_SOAK):
+            return part
+    return "full" if _is_full(item) else "quick"
+
+
+def unmatched(items):
+    """Return the entries of `NOT_SOAK` that name none of these tests."""
+    return [
+        entry for entry in NOT_SOAK if not any(item.nodeid.startswith(f"tests/{entry}") for item in items)
+    ]
+
+
+def _is_full(item):
     """A test that can be skipped needs root or something of the system, even if this machine has it."""
     path = item.path.relative_to(Path(__file__).parent)
     can_skip = item.get_closest_marker("skipif") is not None or not FIXTURES.isdisjoint(item.fixturenames)

@@ -5,6 +5,9 @@ on:
     branches: [main]
     tags: ["v*"]
   pull_request:
+  schedule:
+    - cron: "17 2 * * 0"
+  workflow_dispatch:
 permissions:
   contents: read
 
@@ -20,6 +23,22 @@ jobs:
       - uses: actions/checkout@v6
       - run: deploy/test
 
+  soak:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [browser, debian, firmware, fuzz, year, seeds, replay, sockets, newest]
+    timeout-minutes: 60
+    runs-on: ubuntu-latest
+    container:
+      image: debian:13
+      options: --privileged --init
+    steps:
+      - run: apt-get update && apt-get install --yes git nodejs && git config --system safe.directory '*'
+      - uses: actions/checkout@v6
+      - run: deploy/test --soak ${{ matrix.part }}
+
   package:
     needs: test
     runs-on: ubuntu-latest
@@ -32,7 +51,7 @@ jobs:
       - run: deploy/debian/build && deploy/debian/build --arch arm64
       - run: lintian --fail-on error,warning dist/*.deb
       - name: Publish a release
-        if: startsWith(github.ref, 'refs/tags/v')
+        if: github.event_name == 'push' && startsWith(github.ref, 'refs/tags/v')
         env:
           GH_TOKEN: ${{ github.token }}
         run: |
@@ -55,7 +74,7 @@ jobs:
       - uses: actions/checkout@v6
       - run: docker build --file deploy/container/Dockerfile --tag provd .
       - name: Publish the image
-        if: startsWith(github.ref, 'refs/tags/v')
+        if: github.event_name == 'push' && startsWith(github.ref, 'refs/tags/v')
         env:
           # On Gitea, the token of a workflow cannot write packages.
           TOKEN: ${{ secrets.REGISTRY_TOKEN || github.token }}

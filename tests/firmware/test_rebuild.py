@@ -35,6 +35,18 @@ async def assert_rebuilt(vm_lab: VmLab, host: Json, operation: Json) -> list[str
     return told
 
 
+async def test_a_host_goes_from_rebuild_to_ready(tmp_path: Path) -> None:
+    """With UEFI and Secure Boot, into an existing cluster."""
+    async with running(tmp_path) as rack:
+        machine = rack.add_machine(Firmware.SECURE_BOOT)
+        host = await rack.register(machine)
+        operation = await rack.rebuild(host)
+        await machine.power_on()
+        told = await assert_rebuilt(rack, host, operation)
+        assert rack.cluster.read().nodes[host["hostname"]].online
+        assert any("downloaded shimx64.efi by TFTP" in message for message in told)
+
+
 @needs_ipmi
 async def test_two_machines_become_a_cluster(tmp_path: Path) -> None:
     """UEFI with Secure Boot creates it, and BIOS with iPXE in its ROM joins.
