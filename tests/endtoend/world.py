@@ -139,6 +139,8 @@ class World:
     """Those without a machine: `pve1` and the ones from `more_members`."""
     before: Callable[..., None] | None = None
     """Like the function of `patch_daemons`, for the daemons of this world."""
+    patience: float = TIMEOUT
+    """The time limit of `when`. A test raises it to wait for one of provd's own."""
     _hold: tuple[int, State] | None = None
     """The ID of a host, and the state in which it stays."""
     _booted_early: Machine | None = None
@@ -271,7 +273,7 @@ class World:
 
     async def when(self, look: Callable[[], Awaitable[T]], right: Callable[[T], bool], **more: float) -> T:
         """The first result of `look` that is `right`. It is called again when the daemon has written."""
-        with trio.fail_after(TIMEOUT):
+        with trio.fail_after(self.patience):
             return await self.watch(look, right, **more)
 
     async def watch(

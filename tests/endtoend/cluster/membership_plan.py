@@ -24,6 +24,7 @@ from deploy.lab.runtime import true_time
 from endtoend.world import Json, World
 from provd.domain.activity import Event
 from provd.domain.operations import Kind as OperationKind
+from provd.store import database
 from timeouts import TIMEOUT
 
 GLANCE = 0.1
@@ -216,6 +217,7 @@ class Play:
     async def _prepare(self) -> None:
         world, plan = self.world, self.plan
         world.configure(lambda document: document.update(deadlines={"joining": "8s"}))
+        world.before = _give_sqlite_the_clock
         await world.start()
         _log_turns(world)
         first = plan.members + 1
@@ -475,23 +477,33 @@ class Turn:
     over: float
 
 
+def _give_sqlite_the_clock(patch) -> None:
+    def connect(path, plain=database.connect):
+        db = plain(path)
+        db.create_function("true_time", 0, true_time)
+        db.execute("PRAGMA trusted_schema = ON")
+        return db
+
+    patch.setattr(database, "connect", connect)
+
+
 def _log_turns(world: World) -> None:
     """Let triggers in the daemon's database record who holds the membership lock."""
     with closing(sqlite3.connect(world.database, timeout=10)) as db:
         db.executescript(
             """
-            CREATE TABLE seen_turns (operation_id INTEGER, julian_day REAL, begins INTEGER);
+            CREATE TABLE seen_turns (operation_id INTEGER, at REAL, begins INTEGER);
             CREATE TRIGGER turn_begins AFTER INSERT ON locks WHEN NEW.name = 'cluster'
-            BEGIN INSERT INTO seen_turns VALUES (NEW.operation_id, julianday('now'), 1); END;
+            BEGIN INSERT INTO seen_turns VALUES (NEW.operation_id, true_time(), 1); END;
             CREATE TRIGGER turn_ends AFTER DELETE ON locks WHEN OLD.name = 'cluster'
-            BEGIN INSERT INTO seen_turns VALUES (OLD.operation_id, julianday('now'), 0); END;
+            BEGIN INSERT INTO seen_turns VALUES (OLD.operation_id, true_time(), 0); END;
             """
         )
 
 
 def turns(world: World) -> list[Turn]:
     rows: list[tuple[Any, ...]] = world.rows(
-        "SELECT operation_id, hostname, (julian_day - 2440587.5) * 86400, begins"
+        "SELECT operation_id, hostname, seen_turns.at, begins"
         " FROM seen_turns JOIN operations ON id = operation_id ORDER BY seen_turns.rowid"
     )
     found: list[Turn] = []

@@ -4,17 +4,10 @@ from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import RENEWAL, until
-from endtoend.world import patch_daemons
-from provd.cluster import replication
 
 
-def retry_at_once(patch):
-    patch.setattr(replication, "RETRY_SECONDS", 0)
-
-
-async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path, monkeypatch):
+async def test_two_nodes_with_a_qdevice_and_replication_are_renewed(tmp_path):
     """A job that fails pauses the renewal until a repair has completed it. A disabled one stays disabled."""
-    patch_daemons(monkeypatch, retry_at_once)
     async with cluster_with(tmp_path, 2, members=1) as (world, [machine], [host]):
         qdevice.set_up(world.cluster)
         with world.cluster.edit() as state:

@@ -6,8 +6,7 @@ from deploy.lab.cluster import versions
 from deploy.lab.cluster.state import Guest, HaResource, Storage
 from deploy.lab.machine.packages import NEW_KERNEL, OFFER, running_kernel
 from endtoend.cluster.test_members import cluster_with
-from endtoend.world import open_world, patch_daemons
-from provd.operations.steps import autostart
+from endtoend.world import open_world
 from timeouts import TIMEOUT
 
 NEWER = versions.IMAGE | {"pve-manager": "9.1.9", "pve-qemu-kvm": "11.0.0-1"}
@@ -62,13 +61,8 @@ async def test_running_machines_stay_away_from_a_system_that_is_behind_until_a_r
         assert world.cluster.read().ha_maintenance == []
 
 
-def wait_briefly(patch):
-    patch.setattr(autostart, "SETTLE_SECONDS", 0)
-
-
-async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_guests(tmp_path, monkeypatch):
+async def test_a_member_comes_back_updated_under_its_name_and_then_starts_its_guests(tmp_path):
     """The first attempt fails, so the retry has to remember the name."""
-    patch_daemons(monkeypatch, wait_briefly)
     async with open_world(tmp_path, members=2, trusted=True) as world:
         await world.start()
         machine = world.member_machine(3, "Pve3")

@@ -29,7 +29,6 @@ from endtoend.world import patch_daemons
 from provd.absence import guests, quorum
 from provd.absence.conditions import CONDITIONS
 from provd.absence.sit_out.checks import final_backup, left_out
-from provd.cluster import membership_lock
 from provd.domain.activity import Event
 from provd.operations.kinds import registry
 
@@ -51,7 +50,6 @@ def hold_last_looks(file, names=LAST_LOOKS, *, patch):
         steps = [evolve(one, do=partial(take, one)) if one.name in names else one for one in phase.steps]
         return evolve(phase, steps=steps)
 
-    patch.setattr(membership_lock, "RETRY_SECONDS", 0.1)
     for kind, definition in registry.KINDS.items():
         patch.setitem(
             registry.KINDS, kind, evolve(definition, phases=[held(phase) for phase in definition.phases])

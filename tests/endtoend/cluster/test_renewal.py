@@ -20,7 +20,7 @@ RENEWAL = "/api/cluster/renewal"
 
 async def until(world: World, *keys: str) -> Json:
     """The renewal, as soon as one of these fields has a value."""
-    with trio.fail_after(4 * TIMEOUT):
+    with trio.fail_after(4 * world.patience):
         found = await world.watch(
             lambda: world.call("GET", RENEWAL),
             lambda now: any(now["renewal"][key] for key in keys),

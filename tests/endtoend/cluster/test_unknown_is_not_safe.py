@@ -16,8 +16,9 @@ from provd.config.provisioning import load_config
 from provd.domain.checks import Result
 from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.operations.rebuild import RebuildRequest
-from provd.system.ssh import Completed, Session
+from provd.system.ssh import Completed
 from provd.wiring import open_parts
+from simulator.ssh import SimulatedSession
 
 # A request, the check that needs it, and whether a removal with wipe needs it too.
 API = [
@@ -43,7 +44,7 @@ SSH = [
 ]
 
 
-def breaking(original, request, fault, clock):
+def breaking(original, request, fault):
     """`Member.get` or `Session.run` with a fault in one request."""
 
     async def broken(self, asked, *more, **options):
@@ -52,7 +53,6 @@ def breaking(original, request, fault, clock):
         is_api = isinstance(self, Member)
         if fault == "timeout":
             assert trio.current_effective_deadline() < inf, f"{request} has no time limit"
-            clock.jump(max(0, trio.current_effective_deadline() - trio.current_time()))
             await trio.sleep_forever()
         if fault == "error":
             raise MemberRefused("broken", 500) if is_api else SshFailed("broken")
@@ -62,12 +62,13 @@ def breaking(original, request, fault, clock):
 
 
 @pytest.mark.parametrize(
-    ("client", "method", "sources"), [(Member, "get", API), (Session, "run", SSH)], ids=["API", "SSH"]
+    ("client", "method", "sources"),
+    [(Member, "get", API), (SimulatedSession, "run", SSH)],
+    ids=["API", "SSH"],
 )
-async def test_a_broken_source_blocks(tmp_path, mock_clock, monkeypatch, client, method, sources):
-    monkeypatch.setattr("provd.preflight.trial_download.SECONDS", 0.1)  # The daemon is stopped.
-    mock_clock.rate = 1
-    async with cluster_with(tmp_path, 3, members=2, trusted=client is Session) as (world, _, [host]):
+@pytest.mark.simulated
+async def test_a_broken_source_blocks(tmp_path, client, method, sources):
+    async with cluster_with(tmp_path, 3, members=2, trusted=client is SimulatedSession) as (world, _, [host]):
         await world.stop()
         async with open_parts(load_config(world.lab.configuration, {}), {}) as parts:
 
@@ -78,9 +79,7 @@ async def test_a_broken_source_blocks(tmp_path, mock_clock, monkeypatch, client,
             assert not await unknown() & {name for _, name, _ in sources}
             for (request, name, for_removal), fault in product(sources, ("error", "empty", "timeout")):
                 with pytest.MonkeyPatch.context() as patch:
-                    patch.setattr(
-                        client, method, breaking(getattr(client, method), request, fault, mock_clock)
-                    )
+                    patch.setattr(client, method, breaking(getattr(client, method), request, fault))
                     # One request that hangs can use up the time for the whole cluster.
                     expected = {name, "cluster"} if fault == "timeout" else {name}
                     assert await unknown() & expected, (request, fault)

@@ -1,12 +1,13 @@
 """A guest task looks again before it moves a guest, and does not trust a command that reports success."""
 
+import pytest
+
 from deploy.lab.cluster.state import HaResource
 from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_guest_tasks import PATH, actions, add_guests, dead_member, guest, order
-from endtoend.updates.small_clusters import in_daemon, run
-from provd.operations.guest_tasks import ha
+from endtoend.updates.small_clusters import run
 
 
 async def begin_replica(world, vmid):
@@ -65,9 +66,10 @@ async def test_a_move_counts_only_if_the_guest_is_complete_on_the_other_member(t
         assert guest(world, 103).status == "stopped"
 
 
-async def test_a_restore_and_a_start_count_only_if_they_had_their_effect(tmp_path, monkeypatch):
-    in_daemon(monkeypatch, ha, HA_SECONDS=3.0)
+@pytest.mark.simulated
+async def test_a_restore_and_a_start_count_only_if_they_had_their_effect(tmp_path):
     async with dead_member(tmp_path) as (world, machine, _):
+        world.patience = 3600
         await actions(world)
         await world.power_on_member(machine)
         with world.cluster.edit() as state:

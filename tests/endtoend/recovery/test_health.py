@@ -3,7 +3,6 @@
 import json
 import resource
 from contextlib import asynccontextmanager
-from datetime import timedelta
 from functools import partial
 
 import pytest
@@ -14,21 +13,15 @@ from deploy.lab.machine import packages
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
-from endtoend.updates.small_clusters import cluster_of, in_daemon, run
+from endtoend.updates.small_clusters import cluster_of, run
 from notifications.receivers import WebServer
 from notifications.test_notifier import SECRET
 from provd.domain.activity import Event
 from provd.domain.cluster.support import ended_support
 from provd.domain.notifications import TOPICS
-from provd.health import watch
 from provd.store.database import now
 
 STATE = "proc/spl/kstat/zfs/rpool/state"
-
-
-@pytest.fixture(autouse=True)
-def without_grace(monkeypatch):
-    in_daemon(monkeypatch, watch, SOON=0.1, EVERY=0.3, GRACE=timedelta())
 
 
 @asynccontextmanager
@@ -222,6 +215,7 @@ async def test_a_single_node_without_quorum_needs_attention(tmp_path):
         await world.when(partial(world.call, "GET", "/api/cluster"), lambda found: found["quorate"] is False)
 
 
+@pytest.mark.real
 async def test_a_death_that_cannot_be_saved_is_shown_and_notified(tmp_path):
     hook = WebServer()
 

@@ -12,7 +12,7 @@ from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import faulty, held
 from endtoend.recovery.test_guest_tasks import guest
-from endtoend.updates.small_clusters import in_daemon, running
+from endtoend.updates.small_clusters import running
 from provd.operations.guest_tasks import unfinished
 
 FILES = "192.0.2.50"
@@ -84,8 +84,7 @@ async def test_one_request_brings_all_guests_up_although_provd_is_killed(tmp_pat
         assert unfinished.SETTLE_RESCUE.name not in await owed(world)
 
 
-async def test_a_failed_restore_goes_back_and_a_cancelled_rescue_can_be_continued(tmp_path, monkeypatch):
-    in_daemon(monkeypatch, unfinished, UNDO_SECONDS=0.5)
+async def test_a_failed_restore_goes_back_and_a_cancelled_rescue_can_be_continued(tmp_path):
     async with died_with(tmp_path, [container(100), container(101)], share("nas", [100, 101])) as (world, _):
         file, targets = world.cluster.pve / "nodes/pve3/lxc/100.conf", {100: "pve1", 101: "pve2"}
         before = file.read_text()

@@ -234,13 +234,12 @@ async def test_blocked_and_wrong_requests_start_nothing(bench):
 
 
 @pytest.mark.parametrize(("state", "cause"), [("stopped", "was stopped"), ("io-error", "may be full")])
-async def test_a_machine_that_ends_fails_the_test_at_once(bench, monkeypatch, state, cause):
+async def test_a_machine_that_ends_fails_the_test_at_once(bench, state, cause):
     def end(machine):
         machine.faults.never_powers_on = True
         with bench.world.cluster.edit() as cluster:
             cluster.guests[0].status = state
 
-    monkeypatch.setattr("provd.selftest.machines.WATCH_SECONDS", 1)
     await bench.start()
     bench.hypervisor.prepare = end
     over, _ = await bench.run()

@@ -103,13 +103,12 @@ def boots(progress):
     )
 
 
-async def test_a_machine_that_somebody_has_destroyed_is_not_called_kept(bench, monkeypatch):
+async def test_a_machine_that_somebody_has_destroyed_is_not_called_kept(bench):
     def destroy_by_hand(machine):
         machine.faults.never_powers_on = True
         with bench.world.cluster.edit() as state:
             state.guests, state.volumes = [], {}
 
-    monkeypatch.setattr("provd.selftest.machines.WATCH_SECONDS", 1)
     await bench.start()
     bench.hypervisor.prepare = destroy_by_hand
     over, result = await bench.run(keep_minutes=60)

@@ -12,7 +12,6 @@ from provd.doctor.background import BackgroundChecks
 from provd.images.fetch import Fetcher
 from provd.notifications.notifier import Notifier
 from provd.settings.settings import Settings
-from provd.store import retry
 from provd.web.http import server
 
 TYPO = "http://mirror..invalid"
@@ -24,7 +23,6 @@ async def fail(*_, **__):
 
 def break_tasks(patch):
     """Each HTTP server fails once, after its start."""
-    patch.setattr(retry, "FIRST_DELAY", 0.01)
     patch.setattr(ClusterMonitor, "serve", fail)
     patch.setattr(Notifier, "serve", fail)
     patch.setattr(BackgroundChecks, "watch", fail)

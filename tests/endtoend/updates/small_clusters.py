@@ -4,7 +4,6 @@ from contextlib import asynccontextmanager
 
 from deploy.lab.cluster.state import Guest
 from endtoend.cluster.test_members import cluster_with
-from endtoend.world import patch_daemons
 
 SHUT_DOWN = {"restart_guests": True, "shut_down_guests": True}
 
@@ -21,17 +20,6 @@ async def cluster_of(directory, *numbers):
         await world.call("POST", "/api/cluster")
         world.begun = len(world.cluster.history())
         yield world, machines, hosts
-
-
-def _set(values, patch):
-    for (module, name), value in values.items():
-        patch.setattr(__import__(module, fromlist=[name]), name, value)
-
-
-def in_daemon(monkeypatch, module, **values):
-    """Sets attributes of a module in the process of each daemon that starts later."""
-    wanted = {(module.__name__, name): value for name, value in values.items()}
-    patch_daemons(monkeypatch, _set, wanted)
 
 
 def with_gpu(vmid, node, *, config=(), **more):

@@ -6,6 +6,8 @@ from contextlib import closing
 from datetime import datetime, timedelta
 from functools import partial
 
+import pytest
+
 from deploy.lab.cluster.state import Guest
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, TOOLS, offer_updates, running_kernel
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
@@ -15,7 +17,6 @@ from endtoend.updates.test_update import calls, places
 from endtoend.world import patch_daemons
 from provd.domain.cluster.schedule import Weekday
 from provd.operations import renew_cluster
-from provd.operations.steps.update import reboot
 from provd.system import clock
 
 SCHEDULE = "/api/cluster/update/schedule"
@@ -49,10 +50,6 @@ def run_on_pve3(patch):
     patch.setattr(renew_cluster, "runs_provd", lambda host: host.hostname == "pve3")
 
 
-def wait_briefly(patch):
-    patch.setattr(reboot, "BOOT_SECONDS", 1)
-
-
 async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, monkeypatch):
     patch_daemons(monkeypatch, run_on_pve3)
     async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
@@ -82,16 +79,19 @@ async def test_a_window_updates_the_cluster_and_leaves_provd_running(tmp_path, m
         assert "Off." in await command(world, "off")
 
 
-async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path, monkeypatch):
-    patch_daemons(monkeypatch, wait_briefly)
+@pytest.mark.simulated
+async def test_a_problem_ends_the_run_and_suspends_the_schedule(tmp_path):
     async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
+        world.patience = 3600
         for machine in (two, three):
             offer_updates(machine.root, KERNEL)
         script = two.root / "usr/local/bin/reboot"
         script.write_text(script.read_text().replace("what=reboot", "what=poweroff"))
         await open_window(world, 5)
         status = await last_run(world, "failed")
-        assert status["last_run"]["message"].endswith("pve2 did not come back within 1 s. Not updated: pve3.")
+        assert status["last_run"]["message"].endswith(
+            "pve2 did not come back within 30 min. Not updated: pve3."
+        )
         assert (status["next_run"], status["suspended"]["reason"]) == (None, "Update 1 of pve2 failed.")
         assert (await until(world, "ended_at"))["paused"] is None
 

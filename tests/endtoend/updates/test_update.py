@@ -2,6 +2,7 @@
 
 from functools import partial
 
+import pytest
 import trio
 
 from deploy.lab.cluster.state import Guest, HaResource
@@ -17,9 +18,7 @@ from deploy.lab.machine.packages import (
 )
 from endtoend.cluster.test_members import cluster_with, never_below_quorum
 from endtoend.cluster.test_renewal import RENEWAL, until
-from endtoend.world import patch_daemons
 from provd.domain.activity import Event
-from provd.operations.steps.update import reboot
 from timeouts import TIMEOUT
 
 UPDATE = "/api/cluster/update"
@@ -110,14 +109,11 @@ async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
         assert world.rows("SELECT * FROM leftovers") == []
 
 
-def wait_briefly(patch):
-    patch.setattr(reboot, "BOOT_SECONDS", 1)
-
-
-async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path, monkeypatch):
+@pytest.mark.simulated
+async def test_a_member_that_does_not_come_back_pauses_the_rest(tmp_path):
     """Before that, a restart that would cost the quorum is refused."""
-    patch_daemons(monkeypatch, wait_briefly)
     async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], [host, _]):
+        world.patience = 3600
         with world.cluster.edit() as state:
             state.guests += [Guest(vmid=100, node="pve2"), Guest(vmid=101, node="pve2")]
             state.ha_resources.append(HaResource(sid="vm:100", node="pve2"))

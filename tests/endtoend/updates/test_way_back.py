@@ -13,12 +13,11 @@ from endtoend.cluster.test_members import cluster_with
 from endtoend.cluster.test_renewal import RENEWAL, until
 from endtoend.recovery.faulty_programs import held
 from endtoend.steps.faults import install
-from endtoend.updates.small_clusters import SHUT_DOWN, in_daemon, run, running, with_gpu
+from endtoend.updates.small_clusters import SHUT_DOWN, run, running, with_gpu
 from endtoend.updates.test_scheduled import last_run, open_window
 from endtoend.updates.test_update import UPDATE, calls, places
 from endtoend.world import patch_daemons
 from provd.domain.activity import Event
-from provd.operations.steps.update import reboot, verify
 
 PVESM = """#!/bin/sh
 grep -qs "confold dist-upgrade" "{root}/var/log/programs.log" && state=inactive || state=active
@@ -84,11 +83,10 @@ async def test_a_kernel_without_network_is_given_up(tmp_path, monkeypatch):
 
 
 @pytest.mark.parametrize("has_one_time_entry", [True, False])
-async def test_a_member_that_hangs_is_only_reset_into_the_old_kernel(
-    tmp_path, monkeypatch, has_one_time_entry
-):
-    in_daemon(monkeypatch, reboot, HANG_SECONDS=0, BOOT_SECONDS=600 if has_one_time_entry else 8)
+@pytest.mark.simulated
+async def test_a_member_that_hangs_is_only_reset_into_the_old_kernel(tmp_path, has_one_time_entry):
     async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+        world.patience = 3600
 
         class Power:
             on = True
@@ -115,9 +113,10 @@ async def test_a_member_that_hangs_is_only_reset_into_the_old_kernel(
             assert f"choose kernel {FIRST_KERNEL} in the boot menu" in " ".join(over["advice"])
 
 
-async def test_a_storage_that_apt_has_broken_pauses_the_rest(tmp_path, monkeypatch):
-    in_daemon(monkeypatch, verify, SETTLE_SECONDS=15)
+@pytest.mark.simulated
+async def test_a_storage_that_apt_has_broken_pauses_the_rest(tmp_path):
     async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], _):
+        world.patience = 3600
         for machine in (two, three):
             offer_updates(machine.root, TOOLS)
         (pvesm := two.root / "usr/local/bin/pvesm").unlink(missing_ok=True)
