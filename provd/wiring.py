@@ -228,6 +228,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 access=access,
                 admin=admin,
                 keys=keys,
+                ssh_logins=connection.ssh_logins,
                 passwords=passwords,
                 protection=protection,
                 network_start=network_start,
@@ -252,6 +253,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
         downloads = Downloads(partial(boot_servers.report_download, fleet, trail.heard))
         async with (
             logins,
+            connection.ssh_logins.keep(),
             open_image_jobs(config, fleet) as image_jobs,
             open_operations(fleet, sequencer) as operations,
         ):

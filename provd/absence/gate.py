@@ -122,6 +122,7 @@ class Gate:
 
         async def look() -> str:
             nonlocal last, reason, stayed
+            self.connection.ssh_logins.forget()
             try:
                 facts = await self._survey(context)
                 due = _as_it_is(absence, facts)

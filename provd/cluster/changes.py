@@ -92,6 +92,10 @@ class ClusterAdmin:
     def has_cluster(self) -> bool:
         return self._access.exists
 
+    def forget_logins(self) -> None:
+        """Make the next command on each node prove that provd can still log in there."""
+        self._connection.ssh_logins.forget()
+
     async def cluster(self, password: Secret | None, *, avoid: str = "") -> Cluster:
         """The cluster as seen by a member other than `avoid`. Raises `ClusterFailed`."""
         return await _cluster_of(await self._connection.reach(password, avoid={avoid}))
@@ -234,7 +238,7 @@ class ClusterAdmin:
 
     @asynccontextmanager
     async def open_node(self, name: str) -> AsyncIterator[Session]:
-        """A root session on the member with that name. Raises `SshFailed`."""
+        """A root session on the member with that name, perhaps of a kept login. Raises `SshFailed`."""
         member = next(
             (one for one in self._connection.remembered() if one.name.lower() == name.lower()), None
         )
@@ -322,7 +326,8 @@ class ClusterAdmin:
         """Raises `SshFailed`."""
         host_keys = await self._keys.of(member)
         async with AsyncExitStack() as stack:
-            way = connect(member.address, self._ssh.port, self._ssh.user, key, host_keys)
+            parameters = (member.address, self._ssh.port, self._ssh.user, key, host_keys)
+            way = self._connection.ssh_logins.lend(member.name, parameters, partial(connect, *parameters))
             try:
                 session = await stack.enter_async_context(way)
             except HostKeyMismatch as exc:

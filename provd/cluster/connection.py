@@ -26,6 +26,7 @@ from provd.cluster.api.member import (
 from provd.cluster.certificate_changes import CertificateChanges
 from provd.cluster.credentials.api_token import ApiToken
 from provd.cluster.known_members import Candidate, KnownMembers
+from provd.cluster.ssh.kept_login import KeptLogins
 from provd.cluster.status.own_guest import OwnGuest
 from provd.cluster.status.shared_answers import once_per_dry_run
 from provd.cluster.status.survey import survey
@@ -78,6 +79,7 @@ class ClusterConnection:
         self._access = access
         self._store = store
         self._logins = logins
+        self.ssh_logins = KeptLogins()
         self.own_guest = OwnGuest()
         """As of the last survey."""
         self.known = KnownMembers(access, store)
@@ -269,6 +271,8 @@ class ClusterConnection:
                 continue
             except ClusterFailed as exc:
                 failures.append(exc)
+                if isinstance(exc, LoginRefused) and isinstance(login, ApiToken):
+                    self.ssh_logins.forget()  # A takeover also removes the SSH key.
                 if isinstance(exc, LoginRefused) and login is logins[0] and len(logins) > 1:
                     self._refused.add((candidate.address, candidate.fingerprint))
                 continue

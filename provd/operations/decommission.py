@@ -70,6 +70,7 @@ class DecommissionStarter:
         self, host: Host, password: Secret | None, *, wipe: bool
     ) -> tuple[OperationOptions, Survey | None]:
         """Raises `ClusterFailed` if the cluster cannot be asked, and `Conflict` if the host cannot leave."""
+        self._connection.ssh_logins.forget()
         facts = await self._preflight.collect_member(host.id, password)
         survey, member = facts.survey, facts.member
         if isinstance(survey, str):

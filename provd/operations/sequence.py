@@ -5,13 +5,11 @@ restart of provd exactly one step runs again.
 """
 
 from collections.abc import Sequence
-from contextlib import aclosing
 from functools import partial
 
 import trio
 from attrs import evolve, frozen
 
-from provd.cluster.ssh.kept_login import KeptLogin
 from provd.domain.activity import Event, Level
 from provd.domain.errors import Incomplete, Reason, StoreUnavailable
 from provd.domain.hosts import Host
@@ -67,9 +65,12 @@ class Sequencer:
     async def run(self, operation: Operation) -> Reason | None:
         fleet, kind = self.services.fleet, KINDS[operation.kind]
         await self._record(operation)
-        kind.on_run(self.services.context(operation))
-        async with aclosing(KeptLogin()) as login:
-            await self._take_steps(operation, login)
+        context = self.services.context(operation)
+        kind.on_run(context)
+        try:
+            await self._take_steps(operation)
+        finally:
+            context.forget_logins()
         if not (failed := fleet.store.read(lambda db: steps.not_done(db, operation.id))):
             said = " ".join(row.detail for row in self.rows(operation)).strip() if kind.warns else ""
             return Reason(said) if said else None
@@ -137,16 +138,17 @@ class Sequencer:
         KINDS[operation.kind].on_failure(self.services, change, host, decided)
         unpin_if_restored(change.db, host.id)
 
-    async def _take_steps(self, operation: Operation, login: KeptLogin) -> None:
+    async def _take_steps(self, operation: Operation) -> None:
         fleet, known = self.services.fleet, KINDS[operation.kind].steps
         while row := next((row for row in self.rows(operation) if row.started and not row.outcome), None):
             step, context = known[row.name], self.services.context(operation)
             if step.keeps_login:
-                context = evolve(context, login=login)
-            else:
-                await login.aclose()
+                context = evolve(context, keeps_login=True)
+            elif context.has_temporary_key:
+                context.forget_logins()  # The step can also change the host through `context.ssh`.
             if step.is_irreversible:
                 await copy_first(context, step.title)
+                self.services.ssh_logins.forget()
             try:
                 outcome, detail = Outcome.DONE, await step.do(context) or ""
             except Incomplete as exc:

@@ -128,6 +128,7 @@ class Preflight:
         `new_cluster` is the name of a cluster that is not planned yet. `disks` replace the configured ones,
         and `future` the stored host.
         """
+        self.absences.admin.forget_logins()
         host = future or self._store.read(lambda db: hosts.get(db, host_id))
         before = self._store.read(Away.read)
         lookup = await self.look_up(host, password)

@@ -150,6 +150,7 @@ class MemberChecks:
     async def _ask(
         self, host_id: HostId, participle: str, choice: GuestChoice, *, refresh: bool
     ) -> CheckedMember:
+        self.pending.admin.forget_logins()
         found = _checked(await self.preflight.collect_member(host_id), participle, Updates(), choice)
         facts = found.facts
         if found.report.blockers:

@@ -101,4 +101,5 @@ async def open_admin(directory: Path, size: int = 3) -> AsyncIterator[Lab]:
             ssh = SshSection(user=getpass.getuser(), port=cluster.read().ssh_port)
             admin = ClusterAdmin(connection, MemberKeys(fleet, ssh), ssh, access)
             await admin.cluster(None, avoid="nobody")
-            yield Lab(admin, connection, members, store, fleet)
+            async with connection.ssh_logins.keep():
+                yield Lab(admin, connection, members, store, fleet)

@@ -8,6 +8,7 @@ from attrs import Factory, define
 
 from provd.cluster import changes
 from provd.cluster.api.member import Member
+from provd.cluster.ssh.kept_login import KeptLogins
 
 
 @define
@@ -19,8 +20,7 @@ class Traffic:
     under_way: int = 0
 
     @contextmanager
-    def one(self, counter, key):
-        counter[key] += 1
+    def waiting(self):
         self.under_way += 1
         try:
             yield
@@ -33,14 +33,23 @@ def counting():
     traffic = Traffic()
 
     async def send(member, method, path, *more, real=Member.send):
-        with traffic.one(traffic.requests, path):
+        traffic.requests[path] += 1
+        with traffic.waiting():
             return await real(member, method, path, *more)
 
+    def connect(address, *more, real=changes.connect):
+        traffic.logins[address] += 1
+        return real(address, *more)
+
     @asynccontextmanager
-    async def connect(address, *more, real=changes.connect):
-        with traffic.one(traffic.logins, address):
-            async with real(address, *more) as session:
+    async def lend(*arguments, real=KeptLogins.lend):
+        with traffic.waiting():
+            async with real(*arguments) as session:
                 yield session
 
-    with patch.object(Member, "send", send), patch.object(changes, "connect", connect):
+    with (
+        patch.object(Member, "send", send),
+        patch.object(changes, "connect", connect),
+        patch.object(KeptLogins, "lend", lend),
+    ):
         yield traffic

@@ -1,32 +1,120 @@
-"""One SSH login for many commands. On a real node, each login takes longer than most commands."""
+"""Keeps SSH logins open for the next command. On a real node, a login takes longer than most commands.
 
-from collections.abc import Callable
-from contextlib import AbstractAsyncContextManager, AsyncExitStack
+An open connection outlives a removed key, a broken sshd and a new firewall rule. So whoever has to know that
+provd can still log in calls `KeptLogins.forget` first, or uses `ssh.connect`.
+"""
 
-from attrs import define, field
+from collections.abc import AsyncIterator, Callable
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager
+from math import inf
 
-from provd.system.ssh import Completed, Session
+import trio
+from attrs import Factory, define, field
+
+from provd.system.ssh import Session
 
 LogIn = Callable[[], AbstractAsyncContextManager[Session]]
 
+IDLE_SECONDS = 15.0
+REUSE_SECONDS = 60.0
+"""An older login is not lent again. This limits how long provd can use a key that a node no longer has."""
+RESPONSE_SECONDS = 1.0
+"""Time limit for the test of a kept login. A slow node only costs a new login."""
+
 
 @define(eq=False)
-class KeptLogin:
-    """For one task, which has to call `aclose`."""
+class _Login:
+    node: str
+    parameters: object
+    reusable_until: float
+    idle_session: Session | None = None
+    """None while it is lent."""
+    connection: AsyncExitStack = Factory(AsyncExitStack)
+    lifetime: trio.CancelScope = Factory(trio.CancelScope)
 
-    _stack: AsyncExitStack = field(init=False, factory=AsyncExitStack)
-    _session: Session | None = field(init=False, default=None)
 
-    async def run(self, log_in: LogIn, command: str, stdin: bytes) -> Completed:
-        """After an error or a cancellation, the next command logs in again."""
-        session, self._session = self._session, None
-        if session is None:
-            await self.aclose()
-            session = await self._stack.enter_async_context(log_in())
-        done = await session.run(command, stdin)
-        self._session = session
-        return done
+@define(eq=False)
+class KeptLogins:
+    """Lends each session to one user at a time, because a cancellation can drop its connection."""
 
-    async def aclose(self) -> None:
-        self._session = None
-        await self._stack.aclose()
+    _logins: list[_Login] = field(init=False, factory=list)
+    _nursery: trio.Nursery | None = field(init=False, default=None)
+
+    @asynccontextmanager
+    async def keep(self) -> AsyncIterator[None]:
+        """Keep logins during this block, and close all at its end. Outside of it, each user logs in."""
+        async with trio.open_nursery() as self._nursery:
+            try:
+                yield
+            finally:
+                self._nursery.cancel_scope.cancel(reason="provd stops")
+                self._nursery = None
+
+    @asynccontextmanager
+    async def lend(self, node: str, parameters: object, log_in: LogIn) -> AsyncIterator[Session]:
+        """Lend an idle session that has just responded, or else a new one. No command is ever repeated.
+
+        `parameters` has everything on which `log_in` depends: address, port, user, key and host keys.
+        An error or a cancellation in the block closes the session.
+        """
+        if (nursery := self._nursery) is None:
+            async with log_in() as session:
+                yield session
+            return
+        node = node.lower()
+        kept = await self._take_idle(node, parameters)
+        login, session = kept or await self._open(nursery, node, parameters, log_in)
+        try:
+            yield session
+        except BaseException:
+            login.lifetime.cancel()
+            raise
+        login.idle_session = session
+        login.lifetime.deadline = min(trio.current_time() + IDLE_SECONDS, login.reusable_until)
+
+    def forget(self, node: str | None = None) -> None:
+        """Make the next user of this node, or of any, log in again. Running commands continue."""
+        for login in self._logins:
+            if node is None or login.node == node.lower():
+                login.reusable_until = -inf
+                if login.idle_session is not None:
+                    login.lifetime.cancel()
+
+    async def _take_idle(self, node: str, parameters: object) -> tuple[_Login, Session] | None:
+        for login in self._logins:
+            session, is_same = login.idle_session, (login.node, login.parameters) == (node, parameters)
+            if session is not None and is_same and not login.lifetime.cancel_called:
+                break
+        else:
+            return None
+        login.idle_session, login.lifetime.deadline = None, inf
+        is_usable = False
+        try:
+            with trio.move_on_after(RESPONSE_SECONDS):
+                is_usable = await session.responds() and trio.current_time() < login.reusable_until
+        finally:
+            if not is_usable:
+                login.lifetime.cancel()
+                self.forget(node)  # After a reboot, its other logins are dead too.
+        return (login, session) if is_usable else None
+
+    async def _open(
+        self, nursery: trio.Nursery, node: str, parameters: object, log_in: LogIn
+    ) -> tuple[_Login, Session]:
+        login = _Login(node, parameters, trio.current_time() + REUSE_SECONDS)
+        self._logins.append(login)  # `forget` also applies to a login that is under way.
+        try:
+            session = await login.connection.enter_async_context(log_in())
+        except BaseException:
+            self._logins.remove(login)
+            raise
+        nursery.start_soon(self._close_at_end, login)
+        return login, session
+
+    async def _close_at_end(self, login: _Login) -> None:
+        async with login.connection:
+            try:
+                with login.lifetime:
+                    await trio.sleep_forever()
+            finally:
+                self._logins.remove(login)

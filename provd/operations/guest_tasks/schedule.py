@@ -9,7 +9,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from functools import partial
 
 import trio
-from attrs import Factory, define, evolve, frozen
+from attrs import Factory, define, frozen
 
 from provd.cluster.replace.moves import UnfinishedMove
 from provd.cluster.servers.answers import wait_until_answers
@@ -34,7 +34,7 @@ async def carry_out(
     context: Context, orders: Iterable[GuestOrder], *, declared_off: bool = False
 ) -> list[str]:
     """Returns a sentence for each order that has failed. Raises `ClusterFailed` if it cannot begin."""
-    context, problems = evolve(context, login=None), []  # A kept login serves only one task.
+    problems = []
     if wanted := list(orders):
         interrupted = {one.guest.vmid: one for one in await unfinished.read(context)}
         looks = await Looks.open(context, wanted)

@@ -243,6 +243,7 @@ class ClusterConnector:
 
             with trio.fail_after(WRITE_SECONDS, shield=True):
                 await self.fleet.change(write, deletes_secrets=True)
+            self.connection.ssh_logins.forget()
             return left
 
     async def _revoke(self, key: KeyPair, token: ApiToken) -> list[str]:

@@ -1,6 +1,7 @@
 """What a step works with."""
 
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager, nullcontext
 from functools import partial
 
 from attrs import evolve, field, frozen
@@ -16,7 +17,7 @@ from provd.cluster.leave.leave import ClusterLeave
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
 from provd.cluster.ssh.host import RECONNECT_SECONDS, HostSsh, report_lost
-from provd.cluster.ssh.kept_login import KeptLogin
+from provd.cluster.ssh.kept_login import KeptLogins, LogIn
 from provd.cluster.ssh.temporary_key import TemporaryKeys
 from provd.config.provisioning import Config
 from provd.domain.cluster.revival import Revival
@@ -60,6 +61,7 @@ class Services:
     access: ClusterAccess
     admin: ClusterAdmin
     keys: TemporaryKeys
+    ssh_logins: KeptLogins
     passwords: ClusterPasswords
     protection: Protection
     network_start: NetworkStart
@@ -89,8 +91,8 @@ class Services:
 @frozen(kw_only=True)
 class Context(OperationContext):
     services: Services = field(repr=False)
-    login: KeptLogin | None = field(default=None, repr=False)
-    """None: each command logs in."""
+    keeps_login: bool = False
+    """False: each command of `run` has a login of its own."""
 
     async def with_password(self) -> "Context":
         """Wait until provd can change the cluster: after a restart, an operator may have to help."""
@@ -173,6 +175,19 @@ class Context(OperationContext):
         """For the files of this operation on its host. A restored database uses the same numbers again."""
         return f"{self.operation.id}-{self.operation.started_at:%Y%m%d%H%M%S}"
 
+    def forget_logins(self) -> None:
+        """Make the next command on the host prove that provd can still log in."""
+        self.services.ssh_logins.forget(self.node)
+
+    @contextmanager
+    def separate_logins(self) -> Iterator[None]:
+        """Share no login to the host between this block and what comes before or after it."""
+        self.forget_logins()
+        try:
+            yield
+        finally:
+            self.forget_logins()
+
     async def ask(self, command: str, stdin: bytes = b"", /, *, seconds: float = ASK_SECONDS) -> Completed:
         """Run a command once on a member. Raises `ClusterFailed`, and `HostKeyMismatch`."""
         return await self.services.admin.ask(self.node, command, stdin, seconds=seconds)
@@ -183,14 +198,16 @@ class Context(OperationContext):
         It uses the temporary key while the new system has it, and provd's key for the cluster otherwise.
         """
         is_new = self.has_temporary_key
-        log_in = self.ssh.open if is_new else partial(self.services.admin.open_node, self.node)
+        log_in: LogIn = partial(self.services.admin.open_node, self.node)
+        if is_new:
+            ssh = self.ssh
+            log_in = partial(self.services.ssh_logins.lend, self.node, ssh, ssh.open)
         pauses = Pauses(RECONNECT_SECONDS)
         while True:
             try:
-                if self.login is not None:
-                    return await self.login.run(log_in, command, stdin)
-                async with log_in() as session:
-                    return await session.run(command, stdin)
+                with nullcontext() if self.keeps_login else self.separate_logins():
+                    async with log_in() as session:
+                        return await session.run(command, stdin)
             except (AuthRefused, HostKeyMismatch):
                 raise
             except SshFailed as exc:

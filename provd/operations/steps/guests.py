@@ -143,6 +143,7 @@ END_MAINTENANCE = Step(
     name="end_maintenance",
     title="End HA maintenance",
     do=_end_maintenance_if_fit,
+    keeps_login=True,
     when=lambda it: it.joins and (_drains(it) or "end_maintenance" in it.owed),
 )
 END_MAINTENANCE_AND_WAIT = evolve(END_MAINTENANCE, do=_end_maintenance_and_wait)
@@ -150,5 +151,6 @@ RETURN_GUESTS = Step(
     name=leftovers.RETURN_GUESTS,
     title="Migrate its guests back",
     do=_return,
+    keeps_login=True,
     when=lambda it: it.joins and (_moves(it) or leftovers.RETURN_GUESTS in it.owed),
 )

@@ -52,7 +52,11 @@ def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: flo
         step = profile_steps.Step(
             title=part_title(part), take=lambda run: take(run, plan), advice=advice, seconds=seconds
         )
-        return await take_steps(context, context.run, [step])
+        try:
+            return await take_steps(context, context.run, [step])
+        finally:
+            if action is actions.restore_services:  # Its last command can reload sshd.
+                context.forget_logins()
 
     def when(it: Situation) -> bool:
         # A clean system still gets the card names that its profile uses.
@@ -64,7 +68,7 @@ def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: flo
         title=f"Restore its {part}",
         do=do,
         when=when,
-        keeps_login=action in (actions.restore_packages, actions.restore_files),
+        keeps_login=action is not actions.restore_network,
         restores=True,
     )
 

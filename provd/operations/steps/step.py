@@ -56,12 +56,13 @@ class Step:
     on_cancel: Callable[[Context], Iterable[str]] = lambda _: ()
     """The sentences for the cancel dialog: what is undone, and what stays."""
     keeps_login: bool = False
-    """`context.run` uses one SSH login, also that of the step before. Not for a step that restarts the host,
+    """`context.run` uses a kept login, also that of the step before. Not for a step that restarts the host,
     or changes its network or its SSH server: only a new login proves that those work."""
     erases: bool = False
     """Until it has ended, the operation can still erase disks."""
     is_irreversible: bool = False
-    """It begins, or lets a machine begin, what cannot be undone. A recovery copy precedes it."""
+    """It begins, or lets a machine begin, what cannot be undone. A recovery copy precedes it, and it
+    uses no earlier SSH login."""
     restores: bool = False
     """While it is a leftover, the host is only half restored, and its snapshot stays pinned."""
     commits: Reason | None = None

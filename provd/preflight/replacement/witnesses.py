@@ -29,7 +29,7 @@ RunOn = Callable[[str, str], Awaitable[Completed]]
 
 
 async def run_on(admin: ClusterAdmin, node: str, command: str) -> Completed:
-    """Each command has its own login, because giving up on one can close its connection."""
+    """Commands that run at once share no session, because giving up on one can close its connection."""
     async with admin.open_node(node) as session:
         return await session.run(command)
 

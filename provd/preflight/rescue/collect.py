@@ -57,6 +57,7 @@ class RescueReader:
 
     async def collect(self, host: Host, request: RescueRequest, known: Collection[int]) -> RescueFacts:
         """`known` are guests that the host has had."""
+        self.old_system.admin.forget_logins()
         memory = self.remembered(host)
         async with trio.open_nursery() as nursery:
             nursery.start_soon(self._look_for_life, host, memory)

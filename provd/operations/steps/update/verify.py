@@ -46,6 +46,7 @@ async def what_works(context: Context, *, with_guests: bool) -> Running:
 
 async def _problem(context: Context, before: Running | None, change: str) -> str:
     """Why the member is not back yet. Raises `ClusterFailed`."""
+    context.forget_logins()  # apt or the reboot may have changed sshd or the firewall.
     running = await _read(context)
     if running.stopped:
         return f"these services do not run: {', '.join(running.stopped)}"
