@@ -330,7 +330,7 @@ class Gate:
         before = read(away)
         may_be_alone = PURPOSES.get(context.operation.kind) is Purpose.RESTART or _restores_cluster(context)
         avoid = self.reader.admin.witness_avoids(context.node) if may_be_alone else context.node
-        survey = await self.connection.survey(context.password, avoid={avoid})
+        survey = await self.connection.survey(context.password, avoid={avoid}, node_details=False)
         facts = AbsenceFacts(
             name=context.node,
             survey=survey,

@@ -13,7 +13,7 @@ import trio
 from attrs import frozen
 
 from provd.cluster.access import ClusterAccess
-from provd.cluster.api.member import CorosyncFiles, check_certificate
+from provd.cluster.api.member import CorosyncFiles, Member, check_certificate
 from provd.cluster.api.root_shell import run_as_root
 from provd.cluster.connection import ClusterConnection, Reached
 from provd.cluster.join import commands as join_commands
@@ -25,6 +25,7 @@ from provd.cluster.status.affinity import read_affinities, read_displaced
 from provd.cluster.status.fencing import Fencing, read_fencing
 from provd.cluster.status.machine import Machine, describe_command, parse_machine
 from provd.cluster.status.migrations import read_migrations
+from provd.cluster.status.shared_answers import SharedAnswers
 from provd.cluster.status.survey import (
     read_cluster,
     read_guests,
@@ -96,18 +97,25 @@ class ClusterAdmin:
         """Make the next command on each node prove that provd can still log in there."""
         self._connection.ssh_logins.forget()
 
-    async def cluster(self, password: Secret | None, *, avoid: str = "") -> Cluster:
-        """The cluster as seen by a member other than `avoid`. Raises `ClusterFailed`."""
-        return await _cluster_of(await self._connection.reach(password, avoid={avoid}))
+    async def cluster(
+        self, password: Secret | None, *, avoid: str = "", certificates: bool = False
+    ) -> Cluster:
+        """The cluster as seen by a member other than `avoid`. Raises `ClusterFailed`.
+
+        With `certificates`, it stores those of the nodes again even if it has just done so.
+        """
+        reach = self._connection.reach if certificates else self._connection.reach_again
+        return await _cluster_of(await reach(password, avoid={avoid}))
 
     async def overview(
         self,
     ) -> tuple[Cluster, Sequence[Guest], Sequence[HaService], Sequence[ReplicationJob]]:
         """All from one member. Without quorum, each search for a member also waits for the dead ones."""
-        reached = await self._connection.reach()
+        reached = await self._connection.reach_again()
         cluster, member = await _cluster_of(reached), reached.member
-        guests = await read_guests(member)
-        return cluster, guests, await read_ha_services(member), await read_replication(member, guests)
+        services, permissions = await read_ha_services(member, reached.status.ha_reply), SharedAnswers()
+        guests = await read_guests(member, permissions)
+        return cluster, guests, services, await read_replication(member, guests, permissions)
 
     async def add_node(self, name: str, options: Mapping[str, str], password: Secret | None) -> CorosyncFiles:
         """`pvecm addnode`; returns what `name` needs to take part. Raises `ClusterFailed`."""
@@ -129,8 +137,8 @@ class ClusterAdmin:
         Raises `CertificateChanged` if it serves another one than the other members know, and `ClusterFailed`
         if they cannot be compared.
         """
-        member = await self._connection.member(password, avoid={name})
-        known = (await member.fingerprints()).get(name)
+        reached = await self._connection.reach(password, avoid={name})
+        known = (reached.fingerprints or await reached.member.fingerprints()).get(name)
         if known is None:
             raise ClusterFailed(f"the cluster does not know the certificate of {name} yet")
         await check_certificate(str(address), self._connection.section.api_port, known)
@@ -142,37 +150,36 @@ class ClusterAdmin:
 
     async def fencing(self, name: str) -> Fencing:
         """For a restart of the member `name`."""
-        return await read_fencing(await self._connection.member(avoid={self.witness_avoids(name)}), name)
+        member, ha_reply = await self._connection.reader(avoid={self.witness_avoids(name)})
+        return await read_fencing(member, name, ha_reply)
 
     async def services_on(
         self, name: str, password: Secret | None, *, avoid: str | None = None
     ) -> list[HaService]:
         """By default, another member answers."""
-        member = await self._connection.member(password, avoid={name if avoid is None else avoid})
-        services = await read_ha_services(member)
+        services = await self.services(password, avoid=name if avoid is None else avoid)
         return [service for service in services if service.node.lower() == name.lower()]
 
-    async def services(self, password: Secret | None) -> Sequence[HaService]:
-        return await read_ha_services(await self._connection.member(password))
+    async def services(self, password: Secret | None, *, avoid: str = "") -> Sequence[HaService]:
+        return await read_ha_services(*await self._connection.reader(password, avoid={avoid}))
 
     async def guests(self, password: Secret | None, *, avoid: str) -> Sequence[Guest]:
         """The guests of the whole cluster, as seen by a member other than `avoid`."""
-        member = await self._connection.member(password, avoid={avoid})
-        return await read_guests(member)
+        return await read_guests(await self._reader(password, avoid))
 
     async def versions(self, name: str, password: Secret | None, *, avoid: str) -> Versions:
         """Of the packages of Proxmox VE on the member `name`."""
-        return await read_versions(await self._connection.member(password, avoid={avoid}), name)
+        return await read_versions(await self._reader(password, avoid), name)
 
     async def replication_jobs(self, password: Secret | None, *, avoid: str) -> Sequence[ReplicationJob]:
-        member = await self._connection.member(password, avoid={avoid})
-        return await read_replication(member, await read_guests(member))
+        member, permissions = await self._reader(password, avoid), SharedAnswers()
+        return await read_replication(member, await read_guests(member, permissions), permissions)
 
     async def affinities(self, password: Secret | None) -> Mapping[int, Affinity]:
-        return await read_affinities(await self._connection.member(password))
+        return await read_affinities(await self._reader(password))
 
     async def displaced_from(self, name: str, password: Secret | None) -> frozenset[int]:
-        return await read_displaced(await self._connection.member(password, avoid={name}), name)
+        return await read_displaced(await self._reader(password, name), name)
 
     async def remove_node(self, name: str, password: Secret | None) -> None:
         """Run `pvecm delnode`. It fails if the node was removed before."""
@@ -203,8 +210,7 @@ class ClusterAdmin:
         return [await forget_node(member, rule, name, run) for rule in rules]
 
     async def is_in_maintenance(self, name: str, password: Secret | None) -> bool:
-        member = await self._connection.member(password, avoid={name})
-        return name in await read_ha_maintenance(member)
+        return name in await read_ha_maintenance(await self._reader(password, name))
 
     async def set_maintenance(self, name: str, *, on: bool) -> None:
         await self.run(leave_commands.maintenance_command(name, on=on), avoid=name)
@@ -214,7 +220,7 @@ class ClusterAdmin:
         await self.run_in_any_shell(leave_commands.expected_command(votes), avoid=avoid, password=password)
 
     async def uses_ha(self, password: Secret | None, *, avoid: str) -> bool:
-        return bool(await read_ha_services(await self._connection.member(password, avoid={avoid})))
+        return bool(await self.services(password, avoid=avoid))
 
     async def run_in_any_shell(self, command: str, *, avoid: str, password: Secret | None) -> Completed:
         """Like `run`. Without an SSH key it uses the web shell, with the limits of `run_as_root`."""
@@ -272,7 +278,10 @@ class ClusterAdmin:
         return None
 
     async def is_reinstalled(self, node: Node, baseline: Baseline) -> bool:
-        """Whether a node that the cluster has just listed has another system than `baseline`."""
+        """Whether a node that the cluster has just listed has another system than `baseline`.
+
+        `node` is from a full survey, or from `cluster` with `certificates`.
+        """
         member = next((one for one in self._connection.remembered() if one.name == node.name), None)
         if member is None:
             return False
@@ -342,9 +351,12 @@ class ClusterAdmin:
     async def _quorate_member(self, avoid: str) -> str:
         """The name of a member with quorum. Others can have an outdated /etc/pve."""
         with suppress(ClusterFailed):
-            member = await self._connection.member(avoid={avoid})
-            return member.node_name
+            return (await self._reader(None, avoid)).node_name
         return ""
+
+    async def _reader(self, password: Secret | None, avoid: str = "") -> Member:
+        member, _ = await self._connection.reader(password, avoid={avoid})
+        return member
 
 
 async def _cluster_of(reached: Reached) -> Cluster:

@@ -5,7 +5,7 @@ connection, so that the configured member can be offline or in the middle of a r
 are configured, or were reported by a trusted member, are accepted.
 """
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from datetime import timedelta
 from functools import partial
@@ -28,7 +28,7 @@ from provd.cluster.credentials.api_token import ApiToken
 from provd.cluster.known_members import Candidate, KnownMembers
 from provd.cluster.ssh.kept_login import KeptLogins
 from provd.cluster.status.own_guest import OwnGuest
-from provd.cluster.status.shared_answers import once_per_dry_run
+from provd.cluster.status.shared_answers import is_dry_run, once_per_dry_run
 from provd.cluster.status.survey import survey
 from provd.config.provisioning import ProxmoxSection
 from provd.domain.cluster.cluster import Guest, Survey
@@ -49,6 +49,9 @@ connections."""
 LAST_LOGIN_SECONDS = 3
 """Time limit for a member on which provd is logged in, before it connects again."""
 
+RECENT_SECONDS = 10.0
+"""For so long after a search, `reader` and `reach_again` do not read the addresses and certificates again."""
+
 OWN_GUEST_SECONDS = 5
 """Time limit for finding provd's own guest: a node that has just failed may take 30 s to be reported."""
 
@@ -68,6 +71,15 @@ class Reached:
     """None: it was not asked for them."""
 
 
+@frozen
+class _Search:
+    """A search that has found a member with quorum, and has stored what it lists."""
+
+    reached: Reached
+    candidates: frozenset[Candidate]
+    recent_until: float
+
+
 class ClusterConnection:
     def __init__(
         self,
@@ -84,6 +96,8 @@ class ClusterConnection:
         """As of the last survey."""
         self.known = KnownMembers(access, store)
         self.certificates = CertificateChanges(access, self.known, store, fleet)
+        self._searches: dict[str, _Search] = {}
+        """The last one that has found each address."""
         self._offline: set[str] = set()
         self._refused: set[tuple[str, str]] = set()
         """Members that refused the configured password, by address and certificate: each try takes 3 s."""
@@ -121,6 +135,56 @@ class ClusterConnection:
             return found
         return Reached(found.member, await found.member.status())  # Trying the others took time.
 
+    async def reach_again(self, password: Secret | None = None, *, avoid: Collection[str] = ()) -> Reached:
+        """Like `reach`, but it learns no certificates if the status is still that of a recent search."""
+        recent = self._recent(password, avoid)
+        return await self.reach(password, avoid=avoid, before=recent.status if recent is not None else None)
+
+    async def reader(
+        self, password: Secret | None = None, *, avoid: Collection[str] = ()
+    ) -> tuple[Member, object]:
+        """Like `member`, but the member of a recent search is only asked whether it still has quorum.
+
+        Also returns its present `ClusterStatus.ha_reply`, or None.
+        """
+        if (recent := self._recent(password, avoid)) is not None:
+            quorate, ha_reply = False, None
+            with suppress(ClusterFailed), trio.move_on_after(LAST_LOGIN_SECONDS):
+                quorate, ha_reply = await recent.member.quorum()
+            if quorate:
+                return recent.member, ha_reply
+            if ha_reply is None:  # The search would wait for this login once more.
+                self._logins.forget(recent.member)
+        found = await self._find(self._logins_for(password), avoid)
+        return found.member, found.status.ha_reply if _speaks_for_cluster(found.status) else None
+
+    def _recent(self, password: Secret | None, avoid: Collection[str]) -> Reached | None:
+        """Return the result of a recent search, if a new one would begin with the same member and login."""
+        avoid = {name.lower() for name in avoid if name}
+        if (first := next(self._attempts(self._logins_for(password), avoid), None)) is None:
+            return None
+        login, candidate = first
+        search = self._searches.get(candidate.address)
+        if search is None or trio.current_time() >= search.recent_until:
+            return None
+        member = self._logins.last(candidate.address, self.section.api_port, candidate.fingerprint, login)
+        is_same = member is search.reached.member and search.candidates == frozenset(self.known.candidates())
+        return search.reached if is_same and search.reached.member.node_name.lower() not in avoid else None
+
+    def _attempts(
+        self, logins: Sequence[Secret | ApiToken], avoid: Collection[str]
+    ) -> Iterator[tuple[Secret | ApiToken, Candidate]]:
+        """Yield the logins and members in the order of a search. `avoid` is in lower case."""
+        # Each attempt on a dead machine costs seconds, so members that were offline come last.
+        candidates = sorted(self.known.candidates(), key=lambda candidate: candidate.name in self._offline)
+        for login, candidate in product(logins, candidates):
+            if candidate.name.lower() in avoid:
+                continue
+            # The second login is only for members that refused the first one.
+            refused = (candidate.address, candidate.fingerprint) in self._refused
+            if len(logins) == 1 or refused is not (login is logins[0]):
+                yield login, candidate
+
     def _logins_for(self, password: Secret | None) -> Sequence[Secret | ApiToken]:
         configured = self._access.credentials
         logins: list[Secret | ApiToken] = [
@@ -138,16 +202,25 @@ class ClusterConnection:
         return logins
 
     async def survey(
-        self, password: Secret | None = None, *, avoid: Collection[str] = (), earlier: Survey | None = None
+        self,
+        password: Secret | None = None,
+        *,
+        avoid: Collection[str] = (),
+        earlier: Survey | None = None,
+        node_details: bool = True,
     ) -> Survey:
         """Raises `ClusterFailed` like `member`. Nothing may be decided on a survey with `earlier`."""
-        reached = await self.reach(password, avoid=avoid)
+        node_details = node_details or is_dry_run()  # There, one survey serves all checks.
+        reached = await (self.reach if node_details else self.reach_again)(password, avoid=avoid)
         # The status names the member that answers, so no node is judged by its own survey.
         question = ("survey", reached.member.user, frozenset(reached.status.nodes), reached.status.quorate)
-        return await once_per_dry_run(question, partial(self._survey, reached, earlier))
+        read = partial(self._survey, reached, earlier, node_details=node_details)
+        return await once_per_dry_run(question, read)
 
-    async def _survey(self, reached: Reached, earlier: Survey | None) -> Survey:
-        found = await survey(reached.member, reached.status, reached.fingerprints, earlier)
+    async def _survey(self, reached: Reached, earlier: Survey | None, *, node_details: bool) -> Survey:
+        found = await survey(
+            reached.member, reached.status, reached.fingerprints, earlier, node_details=node_details
+        )
         with trio.move_on_after(OWN_GUEST_SECONDS):
             await self.own_guest.update(reached.member, found.guests or ())
         if found.guests is not None and found.cluster is not None and found.cluster.quorate:
@@ -248,16 +321,8 @@ class ClusterConnection:
         failures: list[ClusterFailed] = []
         changed: list[tuple[Candidate, CertificateChanged]] = []
         second_best: Reached | None = None
-        # Each attempt on a dead machine costs seconds, so members that were offline come last.
         postponed = self._offline
-        candidates = sorted(self.known.candidates(), key=lambda one: one.name in postponed)
-        for login, candidate in product(logins, candidates):
-            if candidate.name.lower() in avoid:
-                continue
-            # The second login is only for members that refused the first one.
-            refused = (candidate.address, candidate.fingerprint) in self._refused
-            if len(logins) > 1 and refused is (login is logins[0]):
-                continue
+        for login, candidate in self._attempts(logins, avoid):
             answered = False
             try:
                 with trio.move_on_after(PATIENCE_SECONDS):
@@ -285,16 +350,20 @@ class ClusterConnection:
                 continue
             if not _speaks_for_cluster(status):
                 # It may have been removed, or be offline for the others.
+                self._searches.pop(candidate.address, None)
                 second_best = second_best or Reached(member, status)
                 continue
             self._offline = {one.name for one in status.nodes if not one.online}
             if postponed - self._offline:  # One is back, and gets its turn again.
                 self._offline = set()
                 return await self._find(logins, avoid, before)
+            reached = Reached(member, status, fingerprints)
             if fingerprints is not None:
                 await self.known.remember(candidate, member, status, fingerprints)
                 await self.certificates.warn(changed, member)
-            return Reached(member, status, fingerprints)
+                known, until = frozenset(self.known.candidates()), trio.current_time() + RECENT_SECONDS
+                self._searches[candidate.address] = _Search(reached, known, until)
+            return reached
         if second_best is not None:
             return second_best
         raise _nobody(failures, avoid)

@@ -2,6 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Collection, Sequence
 from contextlib import suppress
+from functools import partial
 from typing import Protocol
 
 import trio
@@ -53,7 +54,7 @@ class Ask(Protocol):
     """`ClusterConnection.survey`."""
 
     def __call__(
-        self, password: Secret | None = None, *, avoid: Collection[str] = ()
+        self, password: Secret | None = None, *, avoid: Collection[str] = (), node_details: bool = True
     ) -> Awaitable[Survey]: ...
 
 
@@ -187,7 +188,7 @@ class Preflight:
     async def collect_member(self, host_id: HostId, password: Secret | None = None) -> Facts:
         """Only what the API and the database know, for a member that is not rebuilt. Raises `NotFound`."""
         host, before = self._store.read(lambda db: hosts.get(db, host_id)), self._store.read(Away.read)
-        survey = await self._ask(host, password)
+        survey = await self._ask(host, password, node_details=False)
         facts = self._store.read(lambda db: self._facts(db, host_id, survey, password, True, ()))
         return evolve(facts, away=before | facts.away)
 
@@ -200,7 +201,7 @@ class Preflight:
 
     async def collect_comeback(self, host: Host, password: Secret | None, image: Image | None) -> Facts:
         """Only the facts for `LastCheck`. `image` is that of the running rebuild."""
-        survey = await self._ask(host, password)
+        survey = await self._ask(host, password, node_details=False)
         facts = self._store.read(lambda db: self._facts(db, host.id, survey, password, None, ()))
         facts = await self._restoration.add_snapshot_to(facts)
         return evolve(facts, comeback=await self.comeback.read(host, facts.cluster, image, password))
@@ -283,26 +284,29 @@ class Preflight:
                 return str(exc)
         return "its power driver did not answer in time"
 
-    async def _ask(self, host: Host, password: Secret | None) -> Survey | str | None:
+    async def _ask(
+        self, host: Host, password: Secret | None, *, node_details: bool = True
+    ) -> Survey | str | None:
         """Ask another member than the host, because an isolated node only sees itself.
 
         If there is none, ask the host. Returns the reason if nobody answers.
         """
         if not self._access.exists:
             return None
+        survey = partial(self._survey, password, node_details=node_details)
         with trio.move_on_after(ASK_SECONDS):
             try:
-                return await self._survey(password, avoid={host.hostname})
+                return await survey(avoid={host.hostname})
             except LoginRefused as exc:
                 return str(exc)
             except ClusterFailed as exc:
                 failure = str(exc)
             try:
-                by_itself = await self._survey(password)
+                by_itself = await survey()
             except ClusterFailed:
                 return failure
             with suppress(ClusterFailed):  # the members that it has just listed
-                return await self._survey(password, avoid={host.hostname})
+                return await survey(avoid={host.hostname})
             return by_itself
         return f"no response within {ASK_SECONDS:.0f} s"
 

@@ -279,7 +279,9 @@ async def test_a_member_that_hangs_times_out(lab: World, monkeypatch: pytest.Mon
     monkeypatch.setattr("provd.preflight.collect.ASK_SECONDS", 0.1)
     host, parts = await lab.register("pve9"), lab.parts
 
-    async def hangs(password: Secret | None = None, *, avoid: Collection[str] = ()) -> Survey:
+    async def hangs(
+        password: Secret | None = None, *, avoid: Collection[str] = (), node_details: bool = True
+    ) -> Survey:
         await trio.sleep_forever()
 
     async def unknown(name: str) -> None:

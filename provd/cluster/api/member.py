@@ -36,6 +36,8 @@ from provd.system.http_client import (
     open_client,
 )
 
+HA_STATUS = "/cluster/ha/status/current"
+
 DIRECT_SECONDS = 2.0
 """Time limit for asking another node itself. provd may have no route to its address."""
 
@@ -76,6 +78,8 @@ class ClusterStatus:
     version: int
     """The config_version in corosync.conf, which grows with every change of members. 0 without a cluster."""
     nodes: tuple[NodeStatus, ...]
+    ha_reply: object = field(default=None, eq=False, repr=False)
+    """The response to `HA_STATUS` that `quorate` is from. None without a cluster."""
 
     def is_like(self, other: "ClusterStatus | None") -> bool:
         """The same member says the same. The order of the nodes can differ between two responses."""
@@ -225,16 +229,21 @@ class Member:
         one."""
         status = parse_status(await self.get("/cluster/status"), f"{self.name}/cluster/status")
         self.node_name = next((node.name for node in status.nodes if node.local), self.node_name)
-        return status if status.name is None else evolve(status, quorate=await self._is_quorate())
+        if status.name is None:
+            return status
+        quorate, ha_reply = await self.quorum()
+        return evolve(status, quorate=quorate, ha_reply=ha_reply)
 
-    async def _is_quorate(self) -> bool:
-        """As seen by HA. `quorate` in `/cluster/status` can be minutes old: each API worker caches it
-        until the members change (pve-cluster 9.1, cfs_update)."""
-        path = "/cluster/ha/status/current"
-        asked = f"{self.name}{path}"
-        for row in rows(await self.get(path), asked):
+    async def quorum(self) -> tuple[bool, object]:
+        """Return whether HA sees a quorum, and its whole response, which also lists the services.
+
+        `quorate` in `/cluster/status` can be minutes old: each API worker caches it until the members change
+        (pve-cluster 9.1, cfs_update).
+        """
+        reply, asked = await self.get(HA_STATUS), f"{self.name}{HA_STATUS}"
+        for row in rows(reply, asked):
             if row.get("type") == "quorum":
-                return parse(QuorumRow, row, asked).quorate
+                return parse(QuorumRow, row, asked).quorate, reply
         raise unexpected(asked, "no row about the quorum")
 
     async def config_nodes(self) -> tuple[ConfigNode, ...]:

@@ -3,7 +3,7 @@
 import re
 from enum import Enum, auto
 
-from provd.cluster.api.member import Member
+from provd.cluster.api.member import HA_STATUS, Member
 from provd.cluster.api.responses import unexpected
 from provd.cluster.status.survey_parse import ha_rows
 
@@ -22,15 +22,15 @@ class Fencing(Enum):
     DISARMED = auto()
 
 
-async def read_fencing(member: Member, node: str) -> Fencing:
+async def read_fencing(member: Member, node: str, ha_reply: object = None) -> Fencing:
     """`node` is about to restart, so its own watchdog does not count once HA is disarmed.
 
-    Raises `ClusterFailed`.
+    `ha_reply` is what `member` has just said. Raises `ClusterFailed`.
     """
-    path = "/cluster/ha/status/current"
-    found = ha_rows(await member.get(path), f"{member.name}{path}")
+    asked = f"{member.name}{HA_STATUS}"
+    found = ha_rows(ha_reply or await member.get(HA_STATUS), asked)
     if any(row["type"] in ("master", "lrm") and not row.get("status") for row in found):
-        raise unexpected(f"{member.name}{path}", "a manager without a status")
+        raise unexpected(asked, "a manager without a status")
     state = next((row.get("armed-state") for row in found if row.get("type") == "fencing"), None)
     watched = [row for row in found if _WATCHED.search(str(row.get("status")))]
     if state == "disarmed":

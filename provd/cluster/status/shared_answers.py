@@ -45,6 +45,10 @@ def one_dry_run() -> Iterator[None]:
         _DRY_RUN.reset(token)
 
 
+def is_dry_run() -> bool:
+    return (answers := _DRY_RUN.get()) is not None and answers.is_open
+
+
 async def once_per_dry_run(question: Hashable, ask: Callable[[], Awaitable[T]]) -> T:
     """Outside of a dry run, it always asks. `question` has everything on which the answer depends."""
     answers = _DRY_RUN.get()

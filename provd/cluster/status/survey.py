@@ -13,7 +13,7 @@ from urllib.parse import quote
 import trio
 from attrs import Factory, define
 
-from provd.cluster.api.member import ClusterStatus, Member
+from provd.cluster.api.member import HA_STATUS, ClusterStatus, Member
 from provd.cluster.api.responses import MemberRefused, parse
 from provd.cluster.status import survey_parse
 from provd.cluster.status.ceph_nodes import CephNodes, find_ceph_nodes
@@ -45,11 +45,14 @@ async def survey(
     status: ClusterStatus | None = None,
     fingerprints: Mapping[str, str] | None = None,
     earlier: Survey | None = None,
+    *,
+    node_details: bool = True,
 ) -> Survey:
     """Raises `ClusterFailed` if the members, their votes or the release are inaccessible. Safe to cancel.
 
     `status` and `fingerprints` are what `member` has just said. If nothing suggests a change since
-    `earlier`, the single nodes are not asked again.
+    `earlier`, the single nodes are not asked again. Without `node_details`, it omits each node's release,
+    processor and certificate.
     """
     status, permissions = status or await member.status(), SharedAnswers()
     configured = await member.config_nodes()
@@ -66,11 +69,13 @@ async def survey(
     certificates: dict[str, Certificate] = {}
     releases = {member.node_name: release} if member.node_name else {}
     processors: dict[str, Processor] = {}
-    fingerprints = fingerprints or await read.field("certificates", member.fingerprints) or {}
+    if node_details and not fingerprints:
+        fingerprints = await read.field("certificates", member.fingerprints)
+    fingerprints = fingerprints or {}
     kept = earlier if earlier is not None and _still_holds(earlier, cluster, release, fingerprints) else None
     async with trio.open_nursery() as nursery:
         works: dict[str, Callable[[], Awaitable[object]]] = {
-            "ha_services": partial(read_ha_services, member),
+            "ha_services": partial(read_ha_services, member, status.ha_reply),
             "ha_maintenance": partial(read_ha_maintenance, member),
             "ha_rules": partial(read_ha_rules, member),
             "replication": partial(read_replication, member, guests or (), permissions),
@@ -85,7 +90,7 @@ async def survey(
             listed = fingerprints.get(node.name, "")
             if listed:
                 certificates[node.name] = Certificate(node=node.name, fingerprint=listed)
-            if node.online and kept is None:
+            if node_details and node.online and kept is None:
                 nursery.start_soon(read_certificate, read, node.name, listed, certificates)
                 nursery.start_soon(read_processor, read, node.name, processors)
                 if node.name not in releases:
@@ -224,9 +229,9 @@ async def read_tasks(member: Member, online: Collection[str]) -> tuple[Task, ...
     return survey_parse.parse_tasks(await member.get(path), online, asked(member, path))
 
 
-async def read_ha_services(member: Member) -> tuple[HaService, ...]:
-    path = "/cluster/ha/status/current"
-    return survey_parse.parse_ha_services(await member.get(path), asked(member, path))
+async def read_ha_services(member: Member, ha_reply: object = None) -> tuple[HaService, ...]:
+    """Return the HA services. `ha_reply` is what `member` has just said."""
+    return survey_parse.parse_ha_services(ha_reply or await member.get(HA_STATUS), asked(member, HA_STATUS))
 
 
 async def read_ha_maintenance(member: Member) -> frozenset[str]:
