@@ -1,0 +1,66 @@
+"""With real sshd: a kept login never stands in for the proof that provd can log in."""
+
+from contextlib import suppress
+
+import pytest
+from attrs import evolve
+
+from cluster.admin_lab import open_admin
+from cluster.traffic import counting
+from provd.cluster.api.member import LoginRefused
+from provd.cluster.ssh import kept_login
+from provd.domain.errors import HostKeyMismatch
+from provd.store.cluster import members
+from provd.system.keys import KeyPair
+from provd.system.ssh import AuthRefused
+from timeouts import TIMEOUT
+
+
+async def session_of(admin):
+    async with admin.open_node("pve2") as session:
+        assert (await session.run("echo yes")).stdout == "yes\n"
+        return session
+
+
+@pytest.fixture
+async def lab(tmp_path, monkeypatch):
+    for limit in ("IDLE_SECONDS", "REUSE_SECONDS", "RESPONSE_SECONDS"):
+        monkeypatch.setattr(kept_login, limit, TIMEOUT)
+    async with open_admin(tmp_path) as lab:
+        assert await session_of(lab.admin) is await session_of(lab.admin)
+        yield lab
+
+
+async def test_a_reboot_causes_no_failure(lab):
+    before = await session_of(lab.admin)
+    await lab.off("pve2")
+    await lab.members.up("pve2")
+    assert await session_of(lab.admin) is not before
+
+
+async def test_another_key_or_pinned_host_key_needs_a_new_login(lab):
+    other = KeyPair.generate("another")
+    with pytest.raises(AuthRefused):
+        await session_of(lab.admin_with(other))
+    await lab.store.write(lambda db: members.pin_host_keys(db, "pve2", [other.public_line]))
+    with pytest.raises(HostKeyMismatch):
+        await session_of(lab.admin)
+
+
+async def test_another_address_needs_a_new_login(lab):
+    [node] = [node for node in lab.connection.remembered() if node.name == "pve2"]
+    moved = evolve(node, address=lab.members.members["pve3"].ip)
+    await lab.store.write(lambda db: members.remember(db, [moved]))
+    with counting() as traffic, suppress(HostKeyMismatch):
+        await session_of(lab.admin)
+    assert traffic.logins == {moved.address: 1}
+
+
+async def test_a_refused_token_ends_all_logins_as_after_a_takeover(lab):
+    with lab.cluster.edit() as state:
+        state.tokens.clear()
+    (lab.cluster.pve / "priv/authorized_keys").write_text("")
+    with pytest.raises(LoginRefused):
+        await lab.admin.guests(None, avoid="")
+    with pytest.raises(AuthRefused):
+        await session_of(lab.admin)

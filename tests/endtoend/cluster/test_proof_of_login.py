@@ -1,0 +1,107 @@
+"""Checks and steps that have to prove provd's access use no SSH login from before."""
+
+from itertools import pairwise
+from unittest.mock import AsyncMock
+
+import pytest
+from attrs import evolve
+
+from endtoend.cluster.test_dry_run_traffic import connected
+from provd.cluster.ssh import kept_login
+from provd.domain.operations import Kind, OperationOptions
+from provd.operations.kinds.registry import KINDS
+from provd.operations.steps import restore, set_up
+from provd.operations.steps.context import Context
+from provd.operations.steps.update.verify import VERIFY_MEMBER
+from provd.preflight.running_member import GuestChoice
+from provd.store import operations
+from provd.system.ssh import AuthRefused
+from timeouts import TIMEOUT
+
+HOST, NODE = 3, "pve3"
+
+
+@pytest.fixture
+async def parts(tmp_path, monkeypatch):
+    for limit in ("IDLE_SECONDS", "REUSE_SECONDS", "RESPONSE_SECONDS"):
+        monkeypatch.setattr(kept_login, limit, TIMEOUT)
+    async with connected(tmp_path, 3) as parts:
+        yield parts
+
+
+async def context_of_update(parts):
+    """Open an update of the node, which nothing runs."""
+    services, host = parts.sequencer.services, parts.fleet.host(HOST)
+    options = OperationOptions(member=(await services.admin.cluster(None)).node(NODE))
+
+    def begin(change):
+        operation = operations.open_(change.db, host, Kind.UPDATE, "a test", change.at)
+        parts.sequencer.on_start(change, host, operation, options)
+        return operation
+
+    return services.context(await parts.fleet.change(begin))
+
+
+async def next_session(parts):
+    async with parts.sequencer.services.admin.open_node(NODE) as session:
+        return session
+
+
+async def uses_kept_login(parts, work):
+    """Whether the session from before `work` is still the one for the next command."""
+    before = await next_session(parts)
+    await work
+    return await next_session(parts) is before
+
+
+async def test_the_checks_before_an_operation_log_in_again(parts):
+    services = parts.sequencer.services
+    assert await uses_kept_login(parts, services.admin.machine_of(NODE))
+    assert not await uses_kept_login(parts, services.member_checks.restart(HOST, GuestChoice()))
+    assert not await uses_kept_login(parts, parts.rebuild_starter.preflight.collect(HOST))
+
+
+async def test_the_last_look_and_the_verification_log_in_again(parts, monkeypatch):
+    context = await context_of_update(parts)
+    assert not await uses_kept_login(parts, VERIFY_MEMBER.do(context))
+    monkeypatch.setattr("provd.absence.conditions.obstacles", lambda *_: [])  # Its guest still runs.
+    assert not await uses_kept_login(parts, context.services.gate.wait(context))
+
+
+async def test_a_step_that_can_change_the_network_or_sshd_notices_that_provd_is_locked_out(parts):
+    changing = (set_up.NETWORK, set_up.PROFILE, set_up.FINISH_PROFILE, restore.NETWORK, restore.SDN)
+    assert not any(step.keeps_login for step in changing)
+    context = await context_of_update(parts)
+    await context.ask(': >"${PROVD_ROOT:?}/etc/pve/priv/authorized_keys"')
+    assert (await evolve(context, keeps_login=True).run("true")).exit_status == 0
+    with pytest.raises(AuthRefused):
+        await context.run("true")
+
+
+async def test_no_login_outlasts_a_command_that_can_lock_provd_out(parts):
+    context = await context_of_update(parts)
+    await context.run(': >"${PROVD_ROOT:?}/etc/pve/priv/authorized_keys"')
+    with pytest.raises(AuthRefused):
+        await next_session(parts)
+
+
+async def test_no_login_outlasts_the_restored_settings_of_sshd(parts, monkeypatch):
+    monkeypatch.setattr(Context, "restore_plan", AsyncMock())
+    monkeypatch.setattr(restore, "take_steps", AsyncMock())
+    context = evolve(await context_of_update(parts), keeps_login=True)
+    assert await uses_kept_login(parts, restore.FILES.do(context))
+    assert not await uses_kept_login(parts, restore.SERVICES.do(context))
+
+
+async def test_an_irreversible_step_logs_in_again(parts, monkeypatch):
+    context, sessions = await context_of_update(parts), []
+
+    async def note_session(_):
+        sessions.append(await next_session(parts))
+
+    steps = {name: evolve(step, do=note_session) for name, step in KINDS[Kind.UPDATE].steps.items()}
+    monkeypatch.setattr(type(KINDS[Kind.UPDATE]), "steps", steps)
+    await parts.sequencer.run(context.operation)
+    names = [row.name for row in parts.sequencer.rows(context.operation)]
+    changes = zip(names[1:], pairwise(sessions), strict=True)
+    assert [name for name, (before, after) in changes if before is not after] == ["install_updates"]
