@@ -4,8 +4,9 @@ import logging
 import os
 import shutil
 import signal
+import sqlite3
 import traceback
-from contextlib import ExitStack, contextmanager, nullcontext
+from contextlib import ExitStack, closing, contextmanager, nullcontext
 from contextvars import ContextVar
 from math import inf
 from pathlib import Path
@@ -89,8 +90,7 @@ class SimulatedDaemon:
                     traceback.print_exc(file=file)
             finally:
                 for directory, copy in self._files_at_kill.items():
-                    shutil.rmtree(directory)
-                    copy.rename(directory)
+                    _put_back(copy, directory)
                 self.parts, self.returncode = None, -signal.SIGKILL if self.is_killed else status
                 self._started.set()
                 self._ended.set()
@@ -112,6 +112,18 @@ class SimulatedDaemon:
             logging.root.addHandler(handler)
             stack.callback(logging.root.removeHandler, handler)
             yield
+
+
+def _put_back(copy, directory):
+    """Replace the directory. A database that the test has open keeps its inodes, and gets the old rows."""
+    for index in directory.glob("*.db-shm"):
+        name = index.name.removesuffix("-shm")
+        with closing(sqlite3.connect(copy / name)) as old, closing(sqlite3.connect(directory / name)) as live:
+            old.backup(live)
+        for suffix in ("", "-wal", "-shm"):
+            (directory / f"{name}{suffix}").replace(copy / f"{name}{suffix}")
+    shutil.rmtree(directory)
+    copy.rename(directory)
 
 
 def _copy(source, target):

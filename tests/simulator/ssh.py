@@ -9,6 +9,7 @@ from datetime import UTC, datetime
 
 import trio
 
+from deploy.lab.machine import sshd
 from deploy.lab.machine.processes import kill_tree
 from provd.domain.errors import SshFailed
 from provd.system.ssh_session import OUTPUT_LIMIT, Completed, HostKey, Session
@@ -41,6 +42,7 @@ class SshServer:
         """The sockets are for those who only ask whether the port is open."""
         self.close_ports()
         self.places = places
+        sshd.write_places(self.root / "etc/ssh/sshd_config", places)
         for address, port in sorted(places):
             self._listeners += await trio.open_tcp_listeners(port, host=address)
             self._nursery.start_soon(_hang_up_on_all, self._listeners[-1])
@@ -124,6 +126,7 @@ async def _read_all(stream, output):
 
 async def serve(simulation, root, *, ip, port, environment, task_status):
     """Serve until cancelled, like the lab's `sshd.serve`."""
+    sshd.write_configuration(root, ip, port, environment)  # Scripts read it.
     async with trio.open_nursery() as nursery:
         server = simulation.ssh_servers[root] = SshServer(simulation, root, environment, nursery)
         try:

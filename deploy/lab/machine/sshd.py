@@ -51,8 +51,7 @@ class OpenSsh:
     async def listen(self, places: Collection[Place]) -> None:
         while not self._can_reload():  # noqa: ASYNC110 - another process
             await trio.sleep(0.05)
-        rest = re.sub(r"(?m)^ListenAddress .*\n", "", self.configuration.read_text())
-        self.configuration.write_text("".join(f"ListenAddress {ip}:{port}\n" for ip, port in places) + rest)
+        write_places(self.configuration, places)
         os.kill(self.pid, signal.SIGHUP)
 
     def _can_reload(self) -> bool:
@@ -83,7 +82,9 @@ async def serve(
     program = find_sshd()
     if program is None:
         raise SshdFailed(HOW_TO_GET_IT)
-    configuration = _prepare(root, ip, port, environment)
+    if os.geteuid() == 0:
+        os.makedirs("/run/sshd", mode=0o755, exist_ok=True)  # privilege separation requires it
+    configuration = write_configuration(root, ip, port, environment)
     said = b""
     async with trio.open_nursery() as nursery:
         process: trio.Process = await nursery.start(
@@ -124,12 +125,15 @@ def end_leftover(root: Path) -> None:
         kill_tree(pid)
 
 
-def _prepare(root: Path, ip: str, port: int, environment: Mapping[str, str]) -> Path:
-    if os.geteuid() == 0:
-        Path("/run/sshd").mkdir(mode=0o755, exist_ok=True)  # privilege separation requires it
+def write_configuration(root: Path, ip: str, port: int, environment: Mapping[str, str]) -> Path:
     file = root / "etc/ssh/sshd_config"
     file.write_text(_configuration(root, ip, port, environment))
     return file
+
+
+def write_places(configuration: Path, places: Collection[Place]) -> None:
+    rest = re.sub(r"(?m)^ListenAddress .*\n", "", configuration.read_text())
+    configuration.write_text("".join(f"ListenAddress {ip}:{port}\n" for ip, port in places) + rest)
 
 
 def _configuration(root: Path, ip: str, port: int, environment: Mapping[str, str]) -> str:
