@@ -1,3 +1,3 @@
 """provd, the control plane of a Proxmox homelab cluster."""
 
-__version__ = "0.7.0"
+__version__ = "0.8.0"

@@ -21,6 +21,8 @@ def declared(parts):
     for metric in Metrics(parts).collect():
         yield f"metric {metric.name}: {metric.type}"
         yield from (f"metric {one.name}: label {label}" for one in metric.samples for label in one.labels)
+        # A metric has no samples while it has no subject.
+        yield from (f"metric {metric.name}: label {label}" for label in metric._labelnames)
     yield from command("command provd", provd)
     for name, value in vars(errors).items():
         if isinstance(code := getattr(value, "exit_code", value), int):

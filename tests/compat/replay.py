@@ -1,14 +1,17 @@
 """Brings today's simulated lab into the situation of a snapshot. Its host is pve3, on machine 3."""
 
+import json
 import re
-from datetime import UTC, datetime, timedelta
+from datetime import timedelta
 
 import trio
 from quart_trio import QuartTrio
 
 from compat import snapshots
-from deploy.lab.cluster.state import Guest
+from deploy.lab.cluster.state import ClusterState, Guest
 from deploy.lab.machine.machine import Phase
+from deploy.lab.machine.root_directory import write_file
+from provd.store.database import now
 from provd.web.http import server
 from timeouts import TIMEOUT
 
@@ -20,6 +23,11 @@ initrd /file
 initrd /file proxmox.iso
 boot
 """
+
+
+def with_new_expiry(text):
+    """Return `text` with a temporary SSH key that expires tomorrow."""
+    return re.sub(r'expiry-time="\d+', f'expiry-time="{now() + timedelta(days=1):%Y%m%d%H%M}', text)
 
 
 class Replay:
@@ -65,17 +73,23 @@ class Replay:
             await self.boot(Phase.INSTALLER)
             return
         ahead = {"installing": ("installed", "phone-home"), "installed": ("phone-home",)}.get(state, ())
-        expiry = f'expiry-time="{datetime.now(UTC) + timedelta(days=1):%Y%m%d%H%M}'
         for request, text in (("answer", files["answer"]), ("first-boot-script", files["script"])):
             for later in ahead:
                 path = f"/api/hosts/1/{later}"
                 text = text.replace(files["url"] + path, f"NEW_URL{path}")
             text = text.replace(files["url"], self.url).replace("NEW_URL", self.world.public_url)
-            self.responses[request] = re.sub(r'expiry-time="\d+', expiry, text)
+            self.responses[request] = with_new_expiry(text)
         phases = {"installing": Phase.INSTALLER, "installed": Phase.INSTALLED_SYSTEM}
         await self.boot(phases.get(state, Phase.IDLE))
         if state in ("joining", "joined") and "'restore_network'" in self.snapshot["rows"]:
             self.pin_card_names()
+
+    async def install_by_hand(self):
+        """Start a manually installed system, to which the release has added its temporary key."""
+        await self.machine.install_by_hand("pve3", "typed-in-the-installer")
+        await self.boot()
+        for path, text in self.snapshot["system_files"].items():
+            write_file(self.machine.root / path, with_new_expiry(text), 0o600)
 
     def pin_card_names(self):
         """A release with the step `restore_network` has written these files before the join."""
@@ -103,5 +117,11 @@ class Replay:
         with world.cluster.edit() as state:
             state.guests = [Guest(vmid=vmid, node=node) for vmid, node in snapshot["guests"].items()]
             state.ha_maintenance = snapshot["maintenance"]
+            contents = snapshot.get("contents", {})
+            recorded = ClusterState.load(json.loads(state.dump()) | contents)
+            for key in contents:
+                setattr(state, key, getattr(recorded, key))
+        for path, text in snapshot.get("cluster_files", {}).items():
+            write_file(world.cluster.pve / path, text)
         snapshots.write_state(world, self.release, snapshot)
         await world.start()

@@ -117,6 +117,14 @@ async def take(world, name, condition="operations WHERE outcome IS NULL", **more
     (OUT / "schema.sql").write_text(schema)
 
 
+async def take_with_volumes(world, name, *condition):
+    """Take a snapshot that also has the guests' settings and data, and the files that a rescue keeps."""
+    state, pve = json.loads(world.cluster.read().dump()), world.cluster.pve
+    contents = {key: state[key] for key in ("guests", "volumes", "storages", "replication", "ha_resources")}
+    files = {str(file.relative_to(pve)): file.read_text() for file in pve.glob("nodes/*/*/*.conf.*")}
+    await take(world, f"stopped/{name}", *condition, contents=json.dumps(contents), cluster_files=files)
+
+
 def trim_settings(db):
     """The saved programs and SSH files of a simulated machine have paths of the computer that runs it."""
     box = Aead(snapshots.SEALING_KEY)
@@ -281,7 +289,9 @@ async def update_and_maintenance():
             state.guests.append(Guest(vmid=100, node="pve3"))
         await world.until_over(await world.call("POST", "/api/hosts/1/maintenance", {}, expect=202))
         await take(world, "stopped/maintenance", "guests_away")
-        await world.until_over(await world.call("DELETE", "/api/hosts/1/maintenance", expect=202))
+        operation = await world.call("DELETE", "/api/hosts/1/maintenance", expect=202)
+        await take(world, "stopped/maintenance-ending")
+        await world.until_over(operation)
         offer_updates(machine.root, KERNEL)
         await world.call("POST", "/api/hosts/1/update", {}, expect=202)
         await take(world, "stopped/update")
@@ -319,6 +329,127 @@ async def replacement():
         await world.call("POST", "/api/hosts/1/replace", {"old_system_is_off": True}, expect=202)
         await take(world, "stopped/replacement-started")
         await take(world, "stopped/replacement-pxe_ready", "hosts WHERE state = 'pxe_ready'")
+
+
+async def rescue_and_return():
+    """CT 102 comes from its backup and VM 103 from its replica. Their newer volumes survive on pve3."""
+    from endtoend.recovery.faulty_programs import held
+    from endtoend.recovery.test_going_home import add_guests
+
+    async with running() as world:
+        machine, _ = await member(world)
+        with world.cluster.edit() as state:
+            add_guests(state)
+            state.guests = [guest for guest in state.guests if guest.vmid != 105]
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await world.power_off(machine)
+        words = ("host", "rescue", "pve3", "--old-system-is-off", "--accept-missing", "--yes")
+        async with held([node.root for node in world.members.values()], "pct", "start*") as reached:
+            assert (await run_command(world, *words))[0] == 0
+            await reached()
+            await take_with_volumes(world, "rescue")
+        assert (await world.until_over({"id": 1}))["outcome"] == "done"
+        await take_with_volumes(world, "rescued", "rescued_guests")
+
+        await world.power_on_member(machine)
+        async with held([machine.root], "pct", "shutdown*") as reached:
+            operation = await world.call("POST", "/api/hosts/1/return", {}, expect=202)
+            await take_with_volumes(world, "homecoming-started")
+            await reached()
+            await take_with_volumes(world, "homecoming-migrated")
+        assert (await world.until_over(operation))["outcome"] == "done"
+        await take_with_volumes(world, "old-volumes", "spare_volumes")
+
+
+async def move():
+    """VM 100 migrates. VM 102 cannot, and gets a final backup."""
+    from deploy.lab.cluster import contents
+    from deploy.lab.cluster.state import Guest, Storage
+
+    async with running() as world:
+        await member(world)
+        with world.cluster.edit() as state:
+            state.storages += [
+                Storage(storage="fast", type="lvmthin", nodes=["pve3"]),
+                Storage(storage="nas", type="nfs", content="backup", shared=True),
+            ]
+            config = {"scsi0": "fast:vm-102-disk-0,size=1G", "usb0": "host=1a86:7523"}
+            state.guests += [Guest(vmid=100, node="pve3"), Guest(vmid=102, node="pve3", config=config)]
+            contents.write(state, "pve3", "fast:vm-102-disk-0", "last write")
+        operation = await world.call("POST", "/api/hosts/1/move", {"back_up_guests": True}, expect=202)
+        await take_with_volumes(world, "move-started")
+        assert (await world.until_over(operation))["outcome"] == "done"
+        await take_with_volumes(world, "move-waiting", "leftovers")
+
+
+async def take_with_system(world, name, machine):
+    """Take a snapshot that also has the temporary key on a manually installed system."""
+    files = {
+        path: (machine.root / path).read_text() for path in ("etc/machine-id", "root/.ssh/authorized_keys2")
+    }
+    await take(world, f"stopped/{name}", system_files=files)
+
+
+async def addition():
+    async with running() as world:
+        onto = await world.install_by_hand(machine := world.machine(3), "pve3")
+        await world.call("POST", "/api/fresh-system/join", {"onto": onto, "server_type": "nuc"}, expect=202)
+        await take_with_system(world, "addition", machine)
+
+
+async def manual_replacement():
+    async with running() as world:
+        machine, _ = await member(world)
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await world.power_off(machine)
+        machine.replace_disk("nvme0n1", serial="NEWDISK1")
+        body = {"onto": await world.install_by_hand(machine, "pve3"), "old_system_is_off": True}
+        await world.call("POST", "/api/hosts/1/replace", body, expect=202)
+        await take_with_system(world, "replacement-onto", machine)
+
+
+async def selftest():
+    async with running() as world:
+        await member(world)
+        world.hypervisor()
+        await world.call("POST", "/api/selftests", {"like": "pve3"}, expect=202)
+        await take(world, "stopped/selftest")
+
+
+async def saved_files():
+    """A rebuild leaves saved settings and an archive."""
+    from deploy.lab.machine.root_directory import write_file
+
+    files = {
+        "snapshot": {"etc/cron.d/backup": "0 3 * * * root backup\n"},
+        "archive": {"opt/app/data": "only in the archive\n"},
+    }
+    async with running() as world:
+        machine, host = await member(world)
+        for path, text in (files["snapshot"] | files["archive"]).items():
+            write_file(machine.root / path, text)
+        await world.call("POST", "/api/hosts/1/snapshots")
+        assert (await world.until_over(await world.rebuild(host)))["outcome"] == "done"
+        sources = await world.call("GET", "/api/hosts/1/files/sources")
+        await world.stop()
+        with closing(sqlite3.connect(world.database.with_name("archives.db"))) as db:
+            trim_trees(db, Aead(snapshots.SEALING_KEY))
+            archives = "".join(snapshots.dump(db))
+        await take(world, "stopped/saved-files", "snapshots", files=files, sources=sources, archives=archives)
+
+
+async def repair():
+    """A profile change could not install its package."""
+    from endtoend.recovery.faulty_programs import faulty
+
+    async with running() as world:
+        machine, _ = await member(world)
+        await world.call("POST", "/api/cluster/import", {})
+        await world.call("PATCH", "/api/hosts/1", {"options": {"profile": {"packages": ["htop"]}}})
+        with faulty(machine.root, "apt-get", "*", "exit 100"):
+            await world.until_over(await world.call("POST", "/api/hosts/1/apply-profile", expect=202))
+        await world.call("POST", "/api/hosts/1/repair", expect=202)
+        await take(world, "stopped/repair")
 
 
 async def recovery_copy():
@@ -417,6 +548,8 @@ if __name__ == "__main__":
         later += (update_and_maintenance,)
     if Path("provd/recovery").exists():
         later += (recovery_copy, restart_rollout, dead_member, replacement)
+    if Path("provd/forecast").exists():
+        later += (rescue_and_return, move, addition, manual_replacement, selftest, saved_files, repair)
     if IS_FIRST:  # Its lab waits too briefly for a busy machine.
         sys.modules[open_world.__module__].PATIENCE = SECONDS
     watch_tokens()

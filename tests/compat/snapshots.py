@@ -12,10 +12,16 @@ from pathlib import Path
 
 import yaml
 
+from provd.store import database
+
 RELEASES = sorted((Path(__file__).parent / "releases").glob("*"))
 FIRST = "0.1.0"
 SEALING_KEY = b"a sealing key for tests only ..."
-TIME = re.compile(r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d")
+TIME_FORMATS = {
+    r"\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d": "%Y-%m-%dT%H:%M:%S",
+    r"\d{4}_\d\d_\d\d-\d\d_\d\d_\d\d": "%Y_%m_%d-%H_%M_%S",  # in the name of a backup
+    r"(?:(?<=disk-\d)|(?<=\d-))20\d{12}\b": "%Y%m%d%H%M%S",  # after a volume's name or an operation's ID
+}
 
 
 class Dumper(yaml.SafeDumper):
@@ -52,9 +58,20 @@ def save(file, snapshot, lab_directory):
 def load(file, age=timedelta(seconds=5)):
     """The snapshot with all times moved, as if it was taken `age` ago."""
     text = file.read_text()
-    shift = datetime.now(UTC).replace(microsecond=0) - age - datetime.fromtimestamp(int(text.split()[1]), UTC)
-    moved = TIME.sub(lambda found: (datetime.fromisoformat(found[0]) + shift).isoformat(), text)
-    return yaml.load(moved, yaml.CSafeLoader)
+    shift = database.now().replace(microsecond=0) - age - datetime.fromtimestamp(int(text.split()[1]), UTC)
+
+    def move(found):
+        time_format = TIME_FORMATS[found.re.pattern]
+        return (datetime.strptime(found[0], time_format).replace(tzinfo=UTC) + shift).strftime(time_format)
+
+    for pattern in TIME_FORMATS:
+        text = re.sub(pattern, move, text)
+    snapshot = yaml.load(text, yaml.CSafeLoader)
+    if "contents" in snapshot:  # Each of its floats is a Unix time.
+        snapshot["contents"] = json.loads(
+            snapshot["contents"], parse_float=lambda seconds: float(seconds) + shift.total_seconds()
+        )
+    return snapshot
 
 
 def write_database(path, release, rows):
@@ -80,21 +97,24 @@ def empty_state(world):
 
 def write_state(world, release, snapshot):
     """As the release left it when it was stopped for an update."""
+    from provd.system import clock  # `scenarios.py` imports this module in releases that lack it.
+
     shutil.unpack_archive(release / "images.zip", empty_state(world) / "images")
     write_database(world.database, release, snapshot["rows"])
+    if "archives" in snapshot:
+        with closing(sqlite3.connect(world.database.with_name("archives.db"))) as db:
+            db.executescript(snapshot["archives"])
     pin_keys(world)
     if release.name != FIRST:
         [(row, at)] = world.rows("SELECT max(id), at FROM activity")
         name = hashlib.sha256(bytes(world.database.resolve())).hexdigest()[:16]
         marker = world.lab.directory / "run" / f"{name}.json"
         marker.parent.mkdir(exist_ok=True)
-        marker.write_text(
-            json.dumps({"row": row, "at": at, "boot_seconds": time.clock_gettime(time.CLOCK_BOOTTIME)})
-        )
+        marker.write_text(json.dumps({"row": row, "at": at, "boot_seconds": clock.boot_seconds()}))
 
 
 def pin_keys(world):
-    """Each lab has new certificates and SSH host keys."""
+    """Each lab has new certificates, SSH host keys and ports."""
 
     def keys(root):
         return json.dumps([file.read_text().strip() for file in Path(root).glob("etc/ssh/*_key.pub")])
@@ -105,6 +125,13 @@ def pin_keys(world):
                 "UPDATE hosts SET host_keys = ? WHERE mac = ? AND host_keys != '[]'",
                 [keys(machine.root), machine.mac],
             )
+            if db.execute("SELECT * FROM sqlite_master WHERE name = 'hand_installed'").fetchall():
+                db.execute(
+                    """UPDATE hand_installed
+                          SET system = json_replace(system, '$.host_keys', json(?), '$.ssh_port', ?)
+                        WHERE json_extract(system, '$.address') = ?""",
+                    [keys(machine.root), machine.ssh_port, machine.ip],
+                )
         for name, node in world.cluster.read().nodes.items():
             db.execute(
                 """UPDATE cluster_members

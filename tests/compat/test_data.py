@@ -1,5 +1,7 @@
 """Everything that a release has stored is there after an update."""
 
+import io
+import tarfile
 from datetime import timedelta
 from unittest.mock import ANY
 
@@ -8,6 +10,7 @@ import pytest
 
 from compat.observed import IMAGE
 from compat.snapshots import FIRST, RELEASES, load, write_database, write_state
+from compat.test_operations import stopped
 from endtoend.command import provd
 from provd.config.provisioning import load_config
 from provd.config.server_types import load_server_types
@@ -91,6 +94,21 @@ async def test_provd_is_recovered_from_a_copy(world, release, tmp_path):
     assert settings["install.country"] == "de"
     [inspection] = (await world.call("GET", "/api/operations"))["operations"]
     assert (inspection["kind"], bool(inspection["paused"])) == ("inspection", True)
+
+
+@stopped("saved-files")
+async def test_saved_settings_and_archives_open_whole(world, file):
+    snapshot = load(file)
+    write_state(world, file.parents[1], snapshot)
+    await world.start()
+    listed = await world.call("GET", "/api/hosts/1/files/sources")
+    assert_contains(listed, snapshot["sources"])
+    assert {source["kind"] for source in listed["sources"]} == {"archive", "snapshot"}
+    for source in listed["sources"]:
+        download = await world.client.get(f"/api/hosts/1/files/download?source={source['name']}")
+        with tarfile.open(fileobj=io.BytesIO(download.raise_for_status().content)) as archive:
+            for path, text in snapshot["files"][source["kind"]].items():
+                assert archive.extractfile(path).read().decode() == text
 
 
 @each_release

@@ -21,6 +21,7 @@ async def test_the_old_disks_of_a_guest_are_kept_until_they_are_given_up(tmp_pat
         refusal = await world.call("DELETE", "/api/hosts/1?cluster=remove&wipe=pve3", expect=409)
         assert "the copy of guest 103 on pve3" in refusal["detail"]
         _, checks = await dry_run(world, "/api/hosts/1/rebuild")
-        _, *words = checks["set aside"]["advice"].split("`")[1].split()
-        assert (await provd(*words, config=world.lab.configuration)).status == 0
+        for command in checks["set aside"]["advice"].split("`")[1::2]:
+            _, *words = command.replace("--give-up", "--yes --give-up").split()
+            assert (await provd(*words, config=world.lab.configuration)).status == 0
         assert "set aside" not in (await dry_run(world, "/api/hosts/1/rebuild"))[1]

@@ -233,3 +233,48 @@ async def test_a_machine_is_inspected(tmp_path, file):
         world.power_on(machine := world.machine(4))
         await finish(replay)
         assert machine.wipes() == 0
+
+
+@stopped("maintenance-ending")
+async def test_a_maintenance_ends(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_member()
+        await replay.update()
+        await finish(replay, {"id": 2})
+        cluster = world.cluster.read()
+        assert ([guest.node for guest in cluster.guests], cluster.ha_maintenance) == (["pve3"], [])
+
+
+@stopped("addition", "replacement-onto")
+async def test_a_manually_installed_system_joins(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        if file.stem == "addition":
+            replay.machine = world.machine(3)
+        else:
+            replay.machine = world.member_machine(3)
+            replay.machine.replace_disk("nvme0n1", serial="NEWDISK1")
+        await replay.install_by_hand()
+        await replay.update()
+        await finish(replay)
+        await assert_rebuilt(world, replay)
+
+
+@stopped("selftest")
+async def test_a_test_installation_ends_and_removes_its_guest(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_member()
+        world.hypervisor()
+        await replay.update()
+        await finish(replay)
+        assert (world.cluster.read().guests, replay.machine.wipes()) == ([], 0)
+        assert world.rows("SELECT hostname FROM hosts") == [("pve3",)]
+
+
+@stopped("repair")
+async def test_a_repair_finishes_the_unfinished_step(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        assert 'INSERT INTO "leftovers"' in replay.snapshot["rows"]
+        await replay.run_member()
+        await replay.update()
+        await finish(replay, {"id": 2})
+        assert (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"] == []

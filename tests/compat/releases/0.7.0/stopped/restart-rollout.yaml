@@ -1,0 +1,91 @@
+at: 1798630677
+members:
+- pve1
+- pve2
+- pve3
+guests: {}
+maintenance: []
+rows: |
+  INSERT INTO "activity" VALUES(1,'2026-12-30T11:37:50.381+00:00','access.token_created','info','token environment with the role admin set by the configuration',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(2,'2026-12-30T11:37:50.623+00:00','image.imported','info','token environment imported proxmox-ve_9.2-1 (Proxmox VE 9.2-1, 0 MiB), now the default image',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(3,'2026-12-30T11:37:50.866+00:00','cluster.host_key_pinned','info','pinned the host key SHA256:N9KAyYu4o7wGj65Q71Y+2d91rDPKNGBi/mbLlRclAc0 of pve1 at the first SSH connection; to accept another one, run `provd cluster forget pve1`',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(4,'2026-12-30T11:37:50.866+00:00','cluster.host_key_pinned','info','pinned the host key SHA256:qfb818GYGIvTYt1anRWiguyy0t+pQGCtiQlbQ5qSU3g of pve2 at the first SSH connection; to accept another one, run `provd cluster forget pve2`',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(5,'2026-12-30T11:37:51.281+00:00','host.registered','info','pve3 registered by token environment: 02:00:00:00:01:03, NUC',1,'pve3',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(6,'2026-12-30T11:37:51.628+00:00','host.script_fetched','info','127.0.0.1 fetched its boot script: local_disk',1,'pve3',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(7,'2026-12-30T11:37:53.106+00:00','cluster.host_key_pinned','info','pinned the host key SHA256:c5VZ/dS4o2GcW5Li79I/LiabeuT1ewDrLOCnAUST9As of pve3 at the first SSH connection; to accept another one, run `provd cluster forget pve3`',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(8,'2026-12-30T11:37:54.813+00:00','cluster.renewal_started','info','token environment started the restart of the cluster: pve3',NULL,'',NULL,NULL,NULL,'');
+  INSERT INTO "activity" VALUES(9,'2026-12-30T11:37:57.475+00:00','restart.started','info','restart started by token environment',1,'pve3',1,NULL,NULL,'');
+  INSERT INTO "baselines" VALUES(1,'{"certificate": "60:4C:30:A9:80:F0:23:F3:5F:6A:FB:F9:D5:F9:09:87:87:FE:B7:35:64:67:32:A1:83:35:0C:D7:5E:AC:B4:C3", "host_keys": ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHmbkaoq+4NReI2FdLhDLsZXZsSWbz+QG73p5l0fafRQ"], "guests": []}');
+  INSERT INTO "cluster_certificates" VALUES('9C:D4:92:28:F8:CA:51:4B:D4:56:FD:8B:54:29:E4:17:1D:A5:39:BE:D1:FA:09:79:FE:FA:3E:A5:FC:DE:DA:37');
+  INSERT INTO "cluster_certificates" VALUES('DD:55:3C:FA:77:69:31:60:A6:65:A6:D6:C0:85:F1:DB:09:3C:2B:51:3F:9C:64:01:3E:6E:B0:94:73:62:6A:F8');
+  INSERT INTO "cluster_certificates" VALUES('60:4C:30:A9:80:F0:23:F3:5F:6A:FB:F9:D5:F9:09:87:87:FE:B7:35:64:67:32:A1:83:35:0C:D7:5E:AC:B4:C3');
+  INSERT INTO "cluster_members" VALUES('pve3','127.77.1.3','60:4C:30:A9:80:F0:23:F3:5F:6A:FB:F9:D5:F9:09:87:87:FE:B7:35:64:67:32:A1:83:35:0C:D7:5E:AC:B4:C3','["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHmbkaoq+4NReI2FdLhDLsZXZsSWbz+QG73p5l0fafRQ"]','2026-12-30T11:37:50.785+00:00');
+  INSERT INTO "cluster_members" VALUES('pve2','127.77.0.2','DD:55:3C:FA:77:69:31:60:A6:65:A6:D6:C0:85:F1:DB:09:3C:2B:51:3F:9C:64:01:3E:6E:B0:94:73:62:6A:F8','["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAINbj036eoQxdGkEB8xTXioF/D8JfPM8H9zUNBh19WnbG"]','2026-12-30T11:37:50.785+00:00');
+  INSERT INTO "cluster_members" VALUES('pve1','127.77.0.1','9C:D4:92:28:F8:CA:51:4B:D4:56:FD:8B:54:29:E4:17:1D:A5:39:BE:D1:FA:09:79:FE:FA:3E:A5:FC:DE:DA:37','["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIMIBUUoIPdcFSOrtyX6Rxh58x2evyX2/nZUoRimlFu2P"]','2026-12-30T11:37:50.785+00:00');
+  INSERT INTO "departures" VALUES(1,'pve3',3,1,1,0,'asked','move');
+  INSERT INTO "duties" VALUES('update_news','','2026-12-30T11:37:50.482+00:00','2026-12-30T11:37:50.482+00:00','2026-12-30T11:37:50.482+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('threads','','2026-12-30T11:37:50.493+00:00',NULL,NULL,NULL,0,'');
+  INSERT INTO "duties" VALUES('judge','','2026-12-30T11:37:50.493+00:00','2026-12-30T11:37:50.494+00:00','2026-12-30T11:37:50.494+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('images','','2026-12-30T11:37:50.493+00:00',NULL,NULL,NULL,0,'');
+  INSERT INTO "duties" VALUES('tasks','','2026-12-30T11:37:50.494+00:00',NULL,NULL,NULL,0,'');
+  INSERT INTO "duties" VALUES('history','','2026-12-30T11:37:50.494+00:00','2026-12-30T11:37:50.544+00:00','2026-12-30T11:37:50.544+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('verification','','2026-12-30T11:37:50.494+00:00','2026-12-30T11:37:50.542+00:00','2026-12-30T11:37:50.542+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('certificates','','2026-12-30T11:37:50.494+00:00','2026-12-30T11:37:50.544+00:00','2026-12-30T11:37:50.544+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('saved_files','','2026-12-30T11:37:50.494+00:00','2026-12-30T11:37:50.543+00:00','2026-12-30T11:37:50.543+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('watch','','2026-12-30T11:37:50.494+00:00','2026-12-30T11:37:53.742+00:00','2026-12-30T11:37:53.742+00:00',NULL,0,'');
+  INSERT INTO "duties" VALUES('survey','','2026-12-30T11:37:50.493+00:00','2026-12-30T11:37:53.948+00:00','2026-12-30T11:37:53.948+00:00',NULL,0,'');
+  INSERT INTO "hosts" VALUES(1,'pve3','02:00:00:00:01:03','nuc','{}','registered','2026-12-30T11:37:51.281+00:00','2026-12-30T11:37:51.281+00:00',NULL,NULL,'[]',NULL,NULL,'',NULL,NULL);
+  INSERT INTO "identities" VALUES(1,'{"uuid": "", "serials": ["BTAN000103"], "product": "", "links": [], "disks": []}',1,NULL,0);
+  INSERT INTO "images" VALUES(1,'proxmox-ve_9.2-1','pve','9.2-1','90d0b82d20417d4d22ff00341e03b52a10642dad1e4865d6116185f1da064931',67584,67584,'dd2a3152696db442b42f773b10f9cadba16cc94d25cce9b8fb1fe1621fc4d5ff','2026-12-30T11:37:50.623+00:00',1);
+  INSERT INTO "locks" VALUES('host/1',1,'2026-12-30T11:37:57.475+00:00');
+  INSERT INTO "member_machines" VALUES('pve2','lab','["127.77.0.2"]','{"uuid": "", "serials": [], "product": "", "links": [{"name": "eno1", "mac": "02:00:00:00:ee:02"}], "disks": []}','2026-12-30T11:37:51.224+00:00',0);
+  INSERT INTO "member_machines" VALUES('pve1','lab','["127.77.0.1"]','{"uuid": "", "serials": [], "product": "", "links": [{"name": "eno1", "mac": "02:00:00:00:ee:01"}], "disks": []}','2026-12-30T11:37:51.277+00:00',0);
+  INSERT INTO "member_machines" VALUES('pve3','lab','["127.77.1.3"]','{"uuid": "9f1c2b00-5d3a-4c86-9be1-020000000103", "serials": ["G6AN000103", "BTAN000103"], "product": "NUC13ANHi5", "links": [{"name": "enp2s0", "mac": "02:00:00:00:01:03"}, {"name": "wlp0s20f3", "mac": "12:00:00:00:01:03"}], "disks": []}','2026-12-30T11:37:54.366+00:00',0);
+  INSERT INTO "network_boots" VALUES('02:00:00:00:01:03');
+  INSERT INTO "node_history" VALUES('pve1','2026-12-30T11:37:53.742+00:00','2026-12-30T11:37:53.742+00:00','online');
+  INSERT INTO "node_history" VALUES('pve2','2026-12-30T11:37:53.742+00:00','2026-12-30T11:37:53.742+00:00','online');
+  INSERT INTO "node_history" VALUES('pve3','2026-12-30T11:37:53.742+00:00','2026-12-30T11:37:53.742+00:00','online');
+  INSERT INTO "node_readings" VALUES('pve1','{"contact": "online", "refusal": "", "away_since": null, "expected": false, "announced": null, "quorate": true, "ha_maintenance": false, "degraded": [], "pools_at": null, "pools_error": "", "has_pools": false, "boot_gap": null, "qdevice": null, "release": "", "guests": []}');
+  INSERT INTO "node_readings" VALUES('pve2','{"contact": "online", "refusal": "", "away_since": null, "expected": false, "announced": null, "quorate": true, "ha_maintenance": false, "degraded": [], "pools_at": null, "pools_error": "", "has_pools": false, "boot_gap": null, "qdevice": null, "release": "", "guests": []}');
+  INSERT INTO "node_readings" VALUES('pve3','{"contact": "online", "refusal": "", "away_since": null, "expected": false, "announced": null, "quorate": true, "ha_maintenance": false, "degraded": [], "pools_at": null, "pools_error": "", "has_pools": false, "boot_gap": null, "qdevice": null, "release": "", "guests": []}');
+  INSERT INTO "operations" VALUES(1,1,'pve3','restart','token environment','2026-12-30T11:37:57.475+00:00',NULL,'',NULL,NULL,NULL,NULL,NULL,NULL,0,NULL,NULL,'[]','[]','',0,NULL);
+  INSERT INTO "own_access" VALUES(1,NULL,NULL);
+  INSERT INTO "pending_updates" VALUES(1,'2026-12-30T11:37:56.276+00:00','{"packages": [], "digest": "4294967295-0", "held_back": 0, "download": 0, "growth": 0, "space": [{"path": "/usr", "filesystem": "78ac0f1e2450003e", "free": 25078181888}, {"path": "/boot", "filesystem": "78ac0f1e2450003e", "free": 25078181888}], "boot_partitions": [], "kernel_bytes": 40, "codename": "", "other_releases": [], "repository_errors": [], "apt_errors": [], "is_unfinished": false, "has_half_purged_kernel": false, "has_pve_repository": true, "kernel": "6.17.2-1-pve", "next_kernel": "6.17.2-1-pve", "kernel_pinned": false, "can_unpin": false, "kernels": [{"release": "6.17.2-1-pve", "packages": ["proxmox-kernel-6.17.2-1-pve-signed"], "is_wanted": false, "drivers": []}], "previous_kernel": "", "restart_requested": false, "ceph": false}',NULL,'6.17.2-1-pve','');
+  INSERT INTO "recovery" VALUES(1,'5861722D141E4FF3',NULL,NULL,0,'',NULL,NULL,'','','[]','[]',NULL,NULL,'[]',NULL,'{}');
+  INSERT INTO "renewal_hosts" VALUES(1,0,1,0,NULL,NULL,'{"certificate": "60:4C:30:A9:80:F0:23:F3:5F:6A:FB:F9:D5:F9:09:87:87:FE:B7:35:64:67:32:A1:83:35:0C:D7:5E:AC:B4:C3", "host_keys": ["ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIHmbkaoq+4NReI2FdLhDLsZXZsSWbz+QG73p5l0fafRQ"], "guests": []}');
+  INSERT INTO "renewals" VALUES(1,'token environment','2026-12-30T11:37:54.813+00:00',NULL,0,'','','restart','essentials','',1,0,NULL,'[]','[]',NULL,0,NULL,'{"pve3": ""}');
+  INSERT INTO "safeguards" VALUES(1,0,0,0,'','',NULL,NULL,0,NULL,NULL);
+  INSERT INTO "sign_in_links" VALUES(X'22C154FF9DFF98EEE1BF000A645679B15A9F6F55356188D4E2340AD8F6999342','2026-12-30T11:37:50.504+00:00','2026-12-31T11:37:50.504+00:00',NULL,'','admin');
+  INSERT INTO "steps" VALUES(1,14,'arm_ha','Arm HA again','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,11,'check_kernel','Check its kernel','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,2,'decide_restart','Check that it can restart','check',1,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,8,'disarm_ha','Disarm HA for the time without quorum','turn',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,17,'end_maintenance','End HA maintenance','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,15,'end_noout','Clear noout in Ceph','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,7,'hold_ceph','Set noout in Ceph','turn',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,3,'leave_ha','Take the guests that cannot migrate from HA','check',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,5,'move_guests','Migrate its running guests away','check',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,1,'note_state','Note its versions and guests','check',1,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,22,'record_result','Record what has changed','return',1,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,21,'remove_kernels','Remove old kernels','return',1,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,9,'restart_member','Restart it when the cluster can do without it','restart',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,16,'resume_replication','Complete the replication','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,19,'return_guests','Migrate its guests back','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,18,'return_to_ha','Give its guests back to HA','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,13,'start_again','Start the guests that were shut down','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,4,'start_maintenance','Start HA maintenance','check',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,6,'suspend_replication','Suspend replication','turn',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,12,'verify_member','Verify it as a node','return',1,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,10,'wait_for_boot','Wait until it has started','restart',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,20,'wait_for_ceph','Wait until Ceph is healthy','return',0,NULL,NULL,NULL,'',NULL,0);
+  INSERT INTO "steps" VALUES(1,0,'wait_for_turn','Wait for other nodes','check',1,'2026-12-30T11:37:57.475+00:00',NULL,NULL,'',9,0);
+  INSERT INTO "tokens" VALUES(1,'environment',X'37A93A1E5B87FDF7429D4B8883F7230873ED2B246EB2FFED596310F74FC22329','2026-12-30T11:37:50.381+00:00','2026-12-30T11:37:50.535+00:00',NULL,'admin',NULL);
+  INSERT INTO "updates" VALUES(1,1,0,NULL,0,NULL,'','',0,0,0);
+  DELETE FROM "sqlite_sequence";
+  INSERT INTO "sqlite_sequence" VALUES('operations',1);
+  INSERT INTO "sqlite_sequence" VALUES('sessions',0);
+  INSERT INTO "sqlite_sequence" VALUES('snapshots',0);
+  INSERT INTO "sqlite_sequence" VALUES('tokens',1);
+  INSERT INTO "sqlite_sequence" VALUES('activity',9);
+  INSERT INTO "sqlite_sequence" VALUES('images',1);
+  INSERT INTO "sqlite_sequence" VALUES('hosts',1);

@@ -1,0 +1,79 @@
+"""Guests that a release has rescued or backed up come back with their data after an update."""
+
+from compat.test_operations import finish, replayed, stopped
+from deploy.lab.cluster import contents
+from endtoend.recovery.test_going_home import data
+from endtoend.recovery.test_guest_tasks import guest
+from endtoend.updates.small_clusters import dry_run, running
+
+RETURN, ROOT, DISK = "/api/hosts/1/return", "fast:vm-102-disk-0", "pool:vm-103-disk-0"
+
+
+async def assert_done(world, operation):
+    assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
+
+
+async def assert_returned(world):
+    """The guests run at home with their devices, and their old volumes are intact and protected."""
+    assert data(world, 102) == {"rootfs": f"data of {ROOT}", "mp0": "newer"}
+    assert data(world, 103) == {"scsi0": f"data of {DISK}"}
+    assert ("usb0" in guest(world, 103).config, running(world)) == (True, {102, 103, 104})
+    plan, state = await world.call("POST", f"{RETURN}?dry_run=true", {}), world.cluster.read()
+    old_data = {volume["vmid"]: contents.read(state, "pve3", volume["volume"]) for volume in plan["volumes"]}
+    assert (plan["guests"], old_data) == ([], {102: "newer", 103: "newer"})
+    assert [(job.target, job.disable) for job in state.replication] == [("pve2", False)]
+    _, checks = await dry_run(world, "/api/hosts/1/rebuild")
+    assert (checks["set aside"]["result"], checks["set aside"]["overridable"]) == ("blocked", False)
+
+
+@stopped("rescue", "rescued")
+async def test_rescued_guests_run_and_can_return(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        machine = world.member_machine(3)
+        await replay.update()
+        await assert_done(world, {"id": 1})
+        assert running(world) == {102, 103, 104}
+        assert {guest(world, 102).node, guest(world, 103).node} <= {"pve1", "pve2"}
+        await world.power_on_member(machine)
+        await assert_done(world, await world.call("POST", RETURN, {}, expect=202))
+        await assert_returned(world)
+
+
+@stopped("homecoming-started", "homecoming-migrated")
+async def test_a_return_of_guests_ends(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_member()
+        await replay.update()
+        await assert_done(world, {"id": 2})
+        await assert_returned(world)
+
+
+@stopped("old-volumes")
+async def test_an_old_volume_stays_protected_and_can_be_used(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        await replay.run_member()
+        await replay.update()
+        await assert_returned(world)
+        await assert_done(world, await world.call("POST", RETURN, {"use_old": [DISK]}, expect=202))
+        assert data(world, 103) == {"scsi0": "newer", "unused0": f"data of {DISK}"}
+
+
+@stopped("move-started", "move-waiting")
+async def test_a_node_moves_to_another_machine_with_its_guests(tmp_path, file):
+    async with replayed(tmp_path, file) as (world, replay):
+        old = replay.machine = world.member_machine(3)
+        if file.stem == "move-started":
+            await replay.boot()
+        await replay.update()
+        await assert_done(world, {"id": 1})
+        assert not world.member_states()["pve3"]
+        with world.cluster.edit() as state:
+            contents.erase(state, "pve3", ["fast"])
+        new = world.machine(4)
+        body = {"mac": new.mac, "serial": new.serial, "cards": {"enp2s0": new.mac}}
+        replacement = await world.call("POST", "/api/hosts/1/replace", body, expect=202)
+        await world.until({"id": 1}, "pxe_ready")
+        world.power_on(new)
+        await finish(replay, replacement)
+        assert data(world, 102) == {"scsi0": "last write"}
+        assert (guest(world, 100).node, old.wipes()) == ("pve3", 0)
