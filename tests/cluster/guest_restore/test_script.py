@@ -87,6 +87,21 @@ async def test_a_failed_restore_puts_configuration_and_firewall_back(node, end, 
     assert_unchanged(node)
 
 
+@pytest.mark.parametrize(
+    ("key", "planned", "found"),
+    [("rootfs", ROOT, "other:vm-101-disk-0"), ("mp0", SURVIVOR, "tank:subvol-101-disk-9")],
+)
+async def test_a_restore_fails_if_the_guest_has_other_disks_afterwards(node, key, planned, found):
+    async def run(command):
+        done = await node.run(command)
+        if ROOT in volumes(node):
+            node.put(CONFIG, node.read(CONFIG).replace(planned, found))
+        return done
+
+    with pytest.raises(ClusterFailed, match=f"not as planned after the restore: {key}$"):
+        await restore_root(node, run=run)
+
+
 async def test_a_restore_stops_before_its_storage_is_full(node):
     node.program("pct", f"{BEGIN}exec sleep 600")
     has_begun = f"[ -e volumes/{SPARE} ] && [ -s var/lib/provd-restore/101/pid ]"
