@@ -191,10 +191,12 @@ def install_pve_tools(
         "etc/pve",
         "etc/corosync",
         "usr/local/bin",
-        "var/lock",
+        "run/lock",
         "var/log/pve/tasks",
     ):
         (machine.root / directory).mkdir(parents=True, exist_ok=True)
+    if not (locks := machine.root / "var/lock").exists():
+        locks.symlink_to("../run/lock")
     for directory in ("root", "root/.ssh", "var/lib/pve-cluster/backup"):
         (machine.root / directory).mkdir(parents=True, exist_ok=True, mode=0o700)
     ssh = machine.root / "root" / ".ssh"

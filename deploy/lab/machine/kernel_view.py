@@ -21,6 +21,7 @@ def write_kernel_view(root: Path, hardware: Hardware, *, pins: Mapping[str, str]
     for directory in ("sys", "proc", "run"):
         shutil.rmtree(root / directory, ignore_errors=True)
         (root / directory).mkdir()
+    (root / "run/lock").mkdir()
     groups = (("product", hardware.system), ("board", hardware.baseboard), ("chassis", hardware.chassis))
     for prefix, group in groups:
         for key, value in group.items():
