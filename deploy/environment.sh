@@ -4,6 +4,21 @@
 say() { printf '%s\n' "$*" >&2; }
 fail() { say "$0: $*"; exit 1; }
 
+# with_progress COMMAND... : run COMMAND, and print the elapsed time whenever it has been silent for five seconds.
+with_progress() {
+    local line started=$SECONDS
+    "$@" | while :; do
+        if IFS= read -r -t 5 line; then
+            say "$line"
+        elif [ $? -gt 128 ]; then
+            say "  $((SECONDS - started)) s"
+        else
+            break
+        fi
+    done
+    return "${PIPESTATUS[0]}"
+}
+
 # apt_install PACKAGE... : install the packages, and leave their services stopped and disabled.
 # Returns 1 without root or apt, or if `may_install` is no.
 apt_install() (
@@ -111,17 +126,22 @@ find_uv() {
 
 # make_venv PYTHON DIRECTORY LOCK [UV] : create a virtual environment with the packages in LOCK, by pip or UV.
 make_venv() {
-    local python=$1 directory=$2 uv=${4:-} lock stamp
+    local python=$1 directory=$2 uv=${4:-} lock stamp install
     lock=$(cat "$3")
     stamp="$("$python" -V) $(sha256sum <<<"$lock")"
     [ "$(cat "$directory/.lock" 2>/dev/null)" = "$stamp" ] && return
     say "creating $directory with $("$python" -V)"
-    rm -rf "$directory"
-    "$python" -I -m venv ${uv:+--without-pip} "$directory"
+    [ -w "$(dirname "$directory")" ] && rm -rf "$directory" \
+        || fail "this user cannot create $directory in $PWD. Clone provd into a directory of your own"
+    with_progress "$python" -I -m venv ${uv:+--without-pip} "$directory" \
+        || fail "could not create $directory. Correct the error above, or set PYTHON to another Python"
     if [ -n "$uv" ]; then
-        "$uv" pip install --quiet --python "$directory/bin/python" --require-hashes -r - <<<"$lock"
+        install=("$uv" pip install --quiet --python "$directory/bin/python" -r -)
     else
-        "$directory/bin/python" -I -m pip install -qq --disable-pip-version-check --require-hashes -r /dev/stdin <<<"$lock"
+        install=("$directory/bin/python" -I -m pip install -qq --disable-pip-version-check -r /dev/stdin)
     fi
+    say "installing Python packages into $directory"
+    with_progress "${install[@]}" --require-hashes <<<"$lock" \
+        || fail "could not install the Python packages. Check the connection to PyPI and the free disk space, and try again"
     echo "$stamp" >"$directory/.lock"
 }

@@ -13,19 +13,22 @@ from attrs import evolve
 
 from deploy.lab import homelab
 from deploy.lab.cluster.cluster import Cluster
-from deploy.lab.demo import guests, owner, phone, tour
+from deploy.lab.demo import guests, owner, phone, requirements, tour
+from deploy.lab.demo.progress import CannotStart
 from deploy.lab.demo.steps import MORTAL
 from deploy.lab.machines import ALL_MEMBERS, NEW, UNKNOWN
 from deploy.lab.new_installation import as_new_installation
 
-READY_SECONDS = 300.0
 ROUTER = "127.77.0.254"
 
 
 def main() -> int:
-    """Exits with 2 if the directory is missing or already has a lab."""
+    """Exits with 1 if the demo cannot work, and with 2 if the directory is missing or already has a lab."""
     parser = argparse.ArgumentParser(prog="python -m deploy.lab", description=__doc__)
     commands = parser.add_subparsers(dest="command", required=True)
+    check = commands.add_parser("check", help="check that a lab can run in a directory")
+    check.add_argument("directory", type=Path)
+    check.add_argument("--port", type=int, required=True, help="port of provd, if the lab is new")
     prepare = commands.add_parser("prepare", help="create a lab and a configuration for provd")
     prepare.add_argument("directory", type=Path)
     prepare.add_argument("--port", type=int, required=True, help="port of provd on 127.0.0.1")
@@ -41,9 +44,13 @@ def main() -> int:
     ready = commands.add_parser("ready", help="set provd up, and wait until the demo can begin")
     ready.add_argument("directory", type=Path)
     ready.add_argument("--dead", action="store_true", help=f"the disk of {MORTAL} dies; needs `run --tour`")
+    ready.add_argument("--resumed", action="store_true", help="the lab has run before, so a node may be off")
     arguments = parser.parse_args()
     try:
-        if arguments.command == "prepare":
+        if arguments.command == "check":
+            requirements.check_ports(arguments.directory, arguments.port)
+            trio.run(requirements.check_ssh, arguments.directory.resolve())
+        elif arguments.command == "prepare":
             specs = NEW if arguments.bare else UNKNOWN if arguments.connect else ALL_MEMBERS
             made = homelab.prepare(
                 arguments.directory,
@@ -65,24 +72,23 @@ def main() -> int:
                 owner.configure(made)
             print(f"created the lab; configuration for provd: {made.configuration}")
         elif arguments.command == "ready":
-            trio.run(_ready, homelab.Lab.open(arguments.directory), arguments.dead)
+            trio.run(_ready, homelab.Lab.open(arguments.directory), arguments.dead, arguments.resumed)
         else:
             made = homelab.Lab.open(arguments.directory)
             trio.run(_run, made, arguments.pace, arguments.poll_seconds, arguments.tour)
+    except CannotStart as error:
+        print(f"\n{error}", file=sys.stderr)
+        return 1
     except (FileExistsError, FileNotFoundError) as error:
         print(error, file=sys.stderr)
         return 2
     return 0
 
 
-async def _ready(made: homelab.Lab, dead: bool) -> None:
-    """Wait with a timeout: a reused lab may have a host that cannot be rebuilt."""
+async def _ready(made: homelab.Lab, dead: bool, is_resumed: bool) -> None:
     async with made.client(os.environ.get("PROVD_API_TOKEN")) as client:
-        client.timeout = READY_SECONDS
-        with trio.move_on_after(READY_SECONDS):
-            await owner.settle_in(made, client, dead=dead)
-            return
-    print(f"some hosts are not ready after {READY_SECONDS:.0f} s, see their pages", file=sys.stderr)
+        client.timeout = None  # Each stage has a time limit.
+        await owner.settle_in(made, client, dead=dead, is_resumed=is_resumed)
 
 
 async def _run(made: homelab.Lab, pace: float, poll_seconds: float, has_tour: bool) -> None:

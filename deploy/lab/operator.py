@@ -1,7 +1,6 @@
 """Simulates the operator of the lab, who uses provd through its REST API."""
 
 from collections.abc import Callable, Sequence
-from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
@@ -10,6 +9,7 @@ import trio
 from attrs import define, field
 
 from deploy.lab import plugs
+from deploy.lab.demo.progress import describe, stage
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machines import LabMachine
 
@@ -20,22 +20,32 @@ READY_POLL_SECONDS = 0.2
 
 
 async def wait_for_rebuilds(client: httpx.AsyncClient, specs: Sequence[LabMachine]) -> None:
-    """Wait until provd accepts a rebuild of each idle registered machine."""
-    wanted = {spec.mac for spec in specs if spec.register}
-    while True:
-        with suppress(httpx.HTTPError):
-            response = (await client.get("/api/hosts")).raise_for_status()
-            hosts = {str(host["mac"]).lower(): host for host in response.json()["hosts"]}
-            idle = [host["id"] for host in hosts.values() if host["operation_id"] is None]
-            if wanted <= hosts.keys() and all([await _is_accepted(client, host_id) for host_id in idle]):
-                return
-        await trio.sleep(READY_POLL_SECONDS)
+    """Wait until provd accepts a rebuild of each idle registered machine. Raises `CannotStart`."""
+    async with stage("waiting until provd can rebuild each host") as set_reason:
+        while blocker := await _first_blocker(client, {spec.mac for spec in specs if spec.register}):
+            set_reason(blocker)
+            await trio.sleep(READY_POLL_SECONDS)
 
 
-async def _is_accepted(client: httpx.AsyncClient, host_id: int) -> bool:
+async def _first_blocker(client: httpx.AsyncClient, macs: set[str]) -> str:
+    try:
+        hosts = (await client.get("/api/hosts")).raise_for_status().json()["hosts"]
+        if missing := macs - {host["mac"].lower() for host in hosts}:
+            return f"provd has no plan for {min(missing)} yet"
+        blockers = [await _blocker_of(client, host["id"]) for host in hosts if host["operation_id"] is None]
+    except httpx.HTTPError as error:
+        return describe(error)
+    return next(filter(None, blockers), "")
+
+
+async def _blocker_of(client: httpx.AsyncClient, host_id: int) -> str:
     request = {"drain": True, "restart_guests": True}
     response = await client.post(f"/api/hosts/{host_id}/rebuild?dry_run=true", json=request)
-    return bool(response.raise_for_status().json()["verdict"] != "blocked")
+    plan = response.raise_for_status().json()
+    if plan["verdict"] != "blocked":
+        return ""
+    causes = [check["message"] for check in plan.get("checks", ()) if check["result"] == "blocked"]
+    return " ".join(["a rebuild is blocked.", *causes])
 
 
 @define(kw_only=True, eq=False)

@@ -1,7 +1,6 @@
 """What the owner of the demo's homelab has done before the visitor comes."""
 
 from base64 import b64encode
-from contextlib import suppress
 from pathlib import Path
 from secrets import token_bytes
 
@@ -10,9 +9,11 @@ import trio
 import yaml
 
 from deploy.lab.cluster.cluster import Cluster
+from deploy.lab.cluster.locked_file import replace_file
 from deploy.lab.demo import guests
 from deploy.lab.demo.mailbox import Mailbox
-from deploy.lab.demo.steps import Wish
+from deploy.lab.demo.progress import CannotStart, describe, say, stage
+from deploy.lab.demo.steps import MORTAL, Wish
 from deploy.lab.homelab import Lab
 from deploy.lab.operator import READY_POLL_SECONDS, wait_for_rebuilds
 
@@ -31,40 +32,68 @@ def _mark(lab: Lab) -> Path:
     return lab.directory / "not-set-up"
 
 
-async def settle_in(lab: Lab, client: httpx.AsyncClient, *, dead: bool) -> None:
-    """Returns when the dashboard has everything to show. With `dead`, the node has died by then."""
-    cluster, key_file = Cluster.open(lab.cluster_dir), lab.directory / "recovery-key.txt"
-    is_new = _mark(lab).exists()
-    await _wait_for_start(lab, client)
+async def settle_in(lab: Lab, client: httpx.AsyncClient, *, dead: bool, is_resumed: bool) -> None:
+    """Set provd up until the dashboard has everything to show. With `dead`, the node has died by then.
+
+    Raises `CannotStart`.
+    """
+    cluster, is_new = Cluster.open(lab.cluster_dir), _mark(lab).exists()
+    await _wait_for_provd(client)
+    try:
+        await _wait_for_nodes(cluster)
+    except CannotStart as error:
+        if is_new or not is_resumed:
+            raise
+        say(f"{error}. An earlier run can have caused that: see the dashboard.")
     if is_new:  # A lab that resumes can have a dead node, which is never ready for a rebuild.
         await wait_for_rebuilds(client, lab.specs)
     if dead:
         guests.add_replicated(cluster)
     guests.back_up(cluster)
     if is_new:
-        (await client.post("/api/cluster/import", json={})).raise_for_status()
-        key = (await client.post("/api/recovery/key")).raise_for_status().json()
-        (await client.put("/api/recovery", json={"recovery_key": key["recovery_key"]})).raise_for_status()
-        key_file.touch(mode=0o600)
-        key_file.write_text(key["file"])
+        async with stage("setting provd up"):
+            await _set_up(client, lab.directory / "recovery-key.txt")
         _mark(lab).unlink()
-    # provd refuses these without a cluster, or while it resumes an operation.
-    await client.post("/api/cluster")
-    await client.post("/api/cluster/updates")
-    await client.post("/api/recovery/check", json={})
+    async with stage("checking updates and backups"):
+        # provd refuses these without a cluster, or while it resumes an operation.
+        await client.post("/api/cluster")
+        await client.post("/api/cluster/updates")
+        await client.post("/api/recovery/check", json={})
     if dead:
-        await _let_die(Mailbox(lab.directory))
+        async with stage(f"letting {MORTAL} die"):
+            await _let_die(Mailbox(lab.directory))
 
 
-async def _wait_for_start(lab: Lab, client: httpx.AsyncClient) -> None:
-    """Of provd, and of each node that has a system."""
-    while True:
-        nodes = Cluster.open(lab.cluster_dir).read().nodes.values()
-        with suppress(httpx.HTTPError):
-            (await client.get("/api/hosts")).raise_for_status()
-            if all(one.online for one in nodes if one.root and Path(one.root).exists()):  # noqa: ASYNC240
-                return
-        await trio.sleep(READY_POLL_SECONDS)
+async def _wait_for_provd(client: httpx.AsyncClient) -> None:
+    async with stage("waiting for provd") as set_reason:
+        while True:
+            try:
+                (await client.get("/api/hosts")).raise_for_status()
+                break
+            except httpx.HTTPError as error:
+                set_reason(describe(error))
+            await trio.sleep(READY_POLL_SECONDS)
+
+
+async def _wait_for_nodes(cluster: Cluster) -> None:
+    async with stage("waiting for the simulated nodes") as set_reason:
+        while names := _offline_with_system(cluster):
+            set_reason(f"{', '.join(names)} not online")
+            await trio.sleep(READY_POLL_SECONDS)
+
+
+def _offline_with_system(cluster: Cluster) -> list[str]:
+    nodes = cluster.read().nodes
+    return [
+        name for name, node in nodes.items() if not node.online and node.root and Path(node.root).exists()
+    ]
+
+
+async def _set_up(client: httpx.AsyncClient, key_file: Path) -> None:
+    (await client.post("/api/cluster/import", json={})).raise_for_status()
+    key = (await client.post("/api/recovery/key")).raise_for_status().json()
+    (await client.put("/api/recovery", json={"recovery_key": key["recovery_key"]})).raise_for_status()
+    replace_file(key_file, key["file"].encode(), 0o600)
 
 
 async def _let_die(mailbox: Mailbox) -> None:
