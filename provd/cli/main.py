@@ -1,16 +1,34 @@
 """The `provd` command."""
 
+import gc
+import linecache
 import sys
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
     words = list(sys.argv[1:] if arguments is None else arguments)
     if words[:1] == ["serve"]:
         # The daemon does not need the modules of the other commands, which would take memory.
-        from provd.cli.serve import serve
+        with _loading_modules():
+            from provd.cli.serve import serve
 
         return serve(words[1:])
     from provd.cli.commands import run
 
     return run(words)
+
+
+@contextmanager
+def _loading_modules() -> Iterator[None]:
+    """Keep the garbage collector from scanning what is imported here, which lives as long as the process."""
+    thresholds = gc.get_threshold()
+    # Only young objects are collected meanwhile. Without that, 8 MiB of garbage would stay.
+    gc.set_threshold(5_000, 1_000_000)
+    try:
+        yield
+    finally:
+        gc.set_threshold(*thresholds)
+    linecache.clearcache()  # attrs keeps 3 MiB of generated source there, for debuggers.
+    gc.freeze()
