@@ -303,3 +303,12 @@ async def test_only_an_administrator_forgets_a_connected_cluster(unconnected):
     assert level == "warning"
     assert f"pveum user delete {user}" in message
     assert "SSH key may remain" in message
+
+
+async def test_no_ssh_login_stays_open_after_a_disconnection(unconnected, simulation):
+    world = unconnected
+    await connect(world)
+    server = simulation.ssh_servers[world.members["pve1"].root]
+    assert (kept := set(server.sessions))
+    await world.call("DELETE", CONNECTION)
+    assert not kept & server.sessions

@@ -1,4 +1,4 @@
-"""With real sshd: a kept login never stands in for the proof that provd can log in."""
+"""A kept SSH login ends when the node reboots, or when the way to it changes."""
 
 from contextlib import suppress
 
