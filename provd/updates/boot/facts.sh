@@ -19,6 +19,17 @@ active_lines() (
     done 2>/dev/null
 )
 
+# `read` takes an error for the end of a file, so the files of `active_lines` are read once with `cat`.
+unreadable_settings() (
+    cd "$r/etc" || exit
+    for file in fstab crypttab hosts modules initramfs-tools/modules modprobe.d/*.conf modules-load.d/*.conf \
+        ../usr/lib/modprobe.d/*.conf network/interfaces network/interfaces.d/*; do
+        [ ! -f "$file" ] || set -- "$@" "$file"
+    done
+    cat /dev/null "$@" >/dev/null 2>&1 ||
+        for file; do cat "$file" >/dev/null 2>&1 || printf 'unread /etc/%s\n' "$file"; done
+)
+
 # one_of NAME,NAME... LINES: whether one of the names is among the lines.
 one_of() (
     IFS=', '
@@ -202,8 +213,8 @@ network() {
     interfaces "$file" 0 | say interfaces
     addresses="$(ip -o address)" || { echo "unread the addresses" && return; }
     printf '%s\n' "$addresses" | awk '!/ dynamic / { sub(/\/.*/, "", $4); print "address", $4, $2 }'
-    active_lines "$r/etc/hosts" | awk -v name="$(first_line "$r/etc/hostname")" '
-        { sub(/#.*/, ""); for (i = 2; i <= NF; i++) if ($i == name || index($i, name ".") == 1) print "own", $1 }'
+    awk -v name="$(first_line "$r/etc/hostname")" '
+        { sub(/#.*/, ""); for (i = 2; i <= NF; i++) if ($i == name || index($i, name ".") == 1) print "own", $1 }' "$r/etc/hosts" 2>/dev/null
     echo "${SSH_CONNECTION:-}" | { read -r _ _ address port && [ -n "$port" ] && echo "reached $address"; }
     routes="$(ip -4 route show default)" || echo "unread the routes"
     printf '%s\n' "$routes" | awk '$2 == "via" { print "gateway", $3, $5 }'
@@ -296,6 +307,7 @@ else
     locked_datasets
     absent_mounts
 fi
+unreadable_settings
 network
 renamed_cards
 pending_sdn

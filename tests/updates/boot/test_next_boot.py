@@ -302,3 +302,11 @@ async def test_module_settings_keep_odd_names_and_a_last_line_without_newline(no
     node.put(name, " # blacklist a\n\n\tblacklist b\noptions c d=1\ninstall e echo \\n")
     found = await read_next_boot(node.run)
     assert found.module_settings[f"/{name}"] == "blacklist b\ninstall e echo \\n\n"
+
+
+@pytest.mark.parametrize("name", ["etc/fstab", "etc/crypttab", "etc/modprobe.d/own.conf"])
+async def test_a_file_with_a_read_error_is_not_taken_for_empty(node, name):
+    node.put(name, "")
+    (node.root / name).unlink()
+    (node.root / name).symlink_to("/proc/self/mem")  # Reading its first byte fails with EIO.
+    assert set((await results(node, name)).values()) == {"unknown"}

@@ -4,7 +4,7 @@
 joined() { nonempty "$(sort -u | paste -s -d , -)" || echo -; }
 
 # The module that drives the device in this directory.
-module_of() { [ -e "$1/driver/module" ] && (cd -P "$1/driver/module" && echo "${PWD##*/}"); }
+module_of() { [ -e "$1/driver/module" ] && (cd -P "$1/driver/module" >/dev/null && echo "${PWD##*/}"); }
 
 # The modules for the aliases in its input. An `alias` in /etc/modprobe.d would hide those of the kernel.
 modules_for() { xargs -r -d '\n' -n 1 modprobe --config /dev/null "$@" --resolve-alias 2>/dev/null | joined; }
