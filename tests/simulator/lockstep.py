@@ -3,6 +3,7 @@
 import ctypes
 import fcntl
 import os
+import re
 import select
 import signal
 import threading
@@ -104,6 +105,8 @@ class Lockstep:
             self._flush_terminals()
             busy, has_moved = self._scan()
             if busy is None and not has_moved:
+                if has_worked:
+                    self._start_timers()
                 return has_worked
             has_worked, waited = True, time.monotonic() - began
             if waited > BUSY_SECONDS:
@@ -188,10 +191,15 @@ class Lockstep:
         thread.siblings = _threads_of(thread.pid)
         if thread.state() == b"Z":
             self._reap_orphan(thread.pid)
-        elif not thread.has_timer and thread.read("comm") == b"timeout\n":
-            seconds = next(float(word) for word in thread.command()[1:] if word[0].isdigit())
-            self._clock.call_later(seconds, partial(self._time_out, thread))
-            thread.has_timer = True
+
+    def _start_timers(self):
+        """Give each new `timeout` its deadline. The clock is the same in each run only when all sleep."""
+        for thread in self._threads.values():
+            if thread.pid == thread.tid and not thread.has_timer:
+                found = re.match(r"/usr/bin/timeout .*?([\d.]+)d ", " ".join(thread.command()))
+                if found and float(found[1]):
+                    self._clock.call_later(float(found[1]), partial(self._time_out, thread))
+                    thread.has_timer = True
 
     def _time_out(self, thread):
         """`timeout` takes SIGALRM for the end of its time."""

@@ -35,7 +35,7 @@ class Call(threading.Thread):
 
 
 class ProgramServer:
-    """The event loop takes no part, so a test can also wait for a script with `subprocess.run`."""
+    """The event loop takes no part, so the lab can use `subprocess.run` for a script that never sleeps."""
 
     def __init__(self, clock):
         self.address = f"provd-lab-programs-{uuid.uuid4()}"

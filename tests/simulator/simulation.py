@@ -7,13 +7,15 @@ tasks sleep too. So the speed of the machine changes no result.
 import hashlib
 import math
 import os
+import signal
+import time
 from collections import Counter
-from contextlib import ExitStack, closing
+from contextlib import ExitStack, closing, contextmanager
 from contextvars import copy_context
 from functools import partial
 from pathlib import Path
-from unittest.mock import patch
 
+import pytest
 import trio
 from trio._core import _run as scheduler
 from trio.testing import wait_all_tasks_blocked
@@ -23,12 +25,13 @@ from provd.store.change_signal import ChangeSignal
 from provd.system.runtime import Runtime
 from simulator import network, ssh
 from simulator.clock import Clock, MachineClock
-from simulator.lockstep import Lockstep, StillBusy
+from simulator.lockstep import Lockstep
 from simulator.program_server import ProgramServer
 from simulator.report import Sent, waiting_tasks
 
 SEED = int(os.environ.get("PROVD_SEED") or 1)
 LIMIT = 7200
+BLOCKED_SECONDS = 180
 MOST_TURNS = 200_000
 """Of the event loop, while the clock stands still."""
 
@@ -60,6 +63,11 @@ class Simulation:
 
     def _run(self, main):
         with ExitStack() as stack:
+            stack.callback(time.tzset)
+            patch = stack.enter_context(pytest.MonkeyPatch.context())
+            patch.setenv("TZ", "UTC")
+            time.tzset()
+            stack.enter_context(self._watchdog())
             self.clock = stack.enter_context(closing(Clock()))
             self.provd_clock = MachineClock(self.clock)
             SIMULATOR.set(self)
@@ -68,18 +76,34 @@ class Simulation:
             self.programs.start()
             self.environment = {
                 "PATH": str(Path(__file__).with_name("programs")),
+                "TZ": "UTC",
                 "PROVD_UPTIME": self.clock.path,
                 "PROVD_PROGRAMS": self.programs.address,
             }
             self.lockstep = stack.enter_context(closing(Lockstep(self.clock, self.note_change)))
             self.terminals = self.lockstep.terminals
             # As pytest-trio does for Hypothesis.
-            stack.enter_context(patch.object(scheduler, "_ALLOW_DETERMINISTIC_SCHEDULING", True))
+            patch.setattr(scheduler, "_ALLOW_DETERMINISTIC_SCHEDULING", True)
             try:
                 return trio.run(self._main, main, clock=self.clock, instruments=[_Hooks(self)])
             finally:
                 if self._hang:
                     raise Hang(self._hang)
+
+    @contextmanager
+    def _watchdog(self):
+        """Raise `Hang` in a call that blocks the event loop. `before_turn` sets the alarm."""
+
+        def interrupt(*_):
+            self._hang = f"a call has blocked the event loop for {BLOCKED_SECONDS} s of real time"
+            raise Hang(self._hang)
+
+        former = signal.signal(signal.SIGALRM, interrupt)
+        try:
+            yield
+        finally:
+            signal.alarm(0)
+            signal.signal(signal.SIGALRM, former)
 
     async def _main(self, main):
         trio.socket.set_custom_hostname_resolver(network.Resolver())
@@ -150,8 +174,8 @@ class Simulation:
         """Block until all other threads and processes sleep. Returns whether one of them has worked."""
         try:
             return self.lockstep.settle(ended)
-        except StillBusy as error:
-            self._give_up(str(error))
+        except Exception as error:  # Trio would only log it, and go on without `_Hooks`.
+            self._give_up(repr(error))
             self.lockstep.ignore_all()
             return False
 
@@ -184,6 +208,7 @@ class Simulation:
             self._turns = 0
 
     def before_turn(self):
+        signal.alarm(BLOCKED_SECONDS)
         if self.lockstep.has_woken_a_process():
             self.settle()
         # Each turn gets the same seed, because the number of turns depends on caches and socket buffers.

@@ -3,6 +3,7 @@
 import os
 import subprocess
 import sys
+import threading
 import time
 from pathlib import Path
 
@@ -96,6 +97,19 @@ def test_a_hang_fails_and_shows_what_waits(main, monkeypatch):
     with pytest.raises(Hang):
         simulation.run(main)
     assert f"{main.__name__} (tests/simulator/test_simulation.py:" in simulation.waits[0]
+
+
+def test_a_call_that_blocks_the_loop_fails(monkeypatch):
+    async def block():
+        threading.Event().wait()
+
+    monkeypatch.setattr("simulator.simulation.BLOCKED_SECONDS", 1)
+    with pytest.raises(Hang, match="blocked the event loop"):
+        Simulation(1).run(block)
+
+
+async def test_real_time_does_not_end_a_timeout(simulation, tmp_path):
+    assert await shell(tmp_path, f"timeout 0.001 sh -c '{BUSY_LOOP}'; echo $?") == ["0"]
 
 
 def test_the_seed_decides_the_order_of_tasks():

@@ -1,23 +1,11 @@
 """provd is left alone. PROVD_DAYS and PROVD_SEED choose the run, and `-s` prints what happens."""
 
 import os
-import time
-
-import pytest
 
 from year.home import open_home
 from year.story import Story
 
 DAYS = int(os.environ.get("PROVD_DAYS", "0"))
-
-
-@pytest.fixture(autouse=True)
-def machine_in_utc():
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setenv("TZ", "UTC")
-        time.tzset()
-        yield
-    time.tzset()
 
 
 async def test_a_healthy_cluster_sends_no_alarm(tmp_path, simulation, monkeypatch):

@@ -18,7 +18,7 @@ from shlex import join
 
 from attrs import Factory, asdict, define
 
-from deploy.lab.cluster.locked_file import exclusive, read_document, replace_file, write_document
+from deploy.lab.cluster.locked_file import exclusive, read_document, read_file, replace_file, write_document
 from deploy.lab.cluster.membership import config_version_of
 from deploy.lab.cluster.program_server import program_server
 from deploy.lab.cluster.versions import install_image
@@ -227,11 +227,21 @@ def environment_of(root: Path) -> dict[str, str]:
 
 
 def stop_daemons(root: Path) -> None:
-    """Kill the machine's programs and the process groups in ROOT/run/*/pid, like a power failure."""
-    for file in (root / "run").glob("*/pid"):
-        with suppress(ProcessLookupError):
-            os.killpg(int(file.read_text()), signal.SIGKILL)
+    """Kill all programs and detached jobs of the machine, like a power failure."""
+    while pids := list(_processes_of(root)):
+        for pid in pids:
+            with suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGKILL)
     program_server().stop_programs(root.resolve())
+
+
+def _processes_of(root: Path) -> Iterator[int]:
+    """Yield the PIDs with the machine's environment. A PID file can be outdated."""
+    variable = b"PROVD_ROOT=" + bytes(root)
+    for pid in filter(str.isdigit, os.listdir("/proc")):
+        with suppress(OSError):
+            if variable in read_file(f"/proc/{pid}/environ").split(b"\0"):
+                yield int(pid)
 
 
 def _install_stand_alone(machine: Machine, hostname: str, ip: str) -> None:

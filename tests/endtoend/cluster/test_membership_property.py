@@ -30,6 +30,7 @@ from endtoend.cluster.membership_plan import (
 )
 from endtoend.cluster.membership_rules import check
 from endtoend.world import open_world
+from simulator.simulation import SEED
 
 EXAMPLES = int(os.environ.get("PROVD_EXAMPLES") or 2)
 
@@ -93,7 +94,7 @@ PLANS = {
     "killed after a rebuild was accepted": Plan(
         3, 3, 0, True, (Rebuild(0), Rebuild(1), KillDaemon(), Listen(4), Rebuild(2))
     ),
-    **{f"random {seed}": random_plan(Random(seed)) for seed in range(EXAMPLES)},
+    **{f"random {number}": random_plan(Random(f"{SEED} {number}")) for number in range(EXAMPLES)},
 }
 
 

@@ -3,9 +3,11 @@
 import json
 import resource
 from contextlib import asynccontextmanager
+from datetime import date
 from functools import partial
 
 import pytest
+import trio
 
 from deploy.lab.cluster import qdevice
 from deploy.lab.cluster.state import Guest
@@ -14,12 +16,13 @@ from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
 from endtoend.command import provd
 from endtoend.updates.small_clusters import cluster_of, run
+from endtoend.world import patch_daemons
 from notifications.receivers import WebServer
 from notifications.test_notifier import SECRET
 from provd.domain.activity import Event
-from provd.domain.cluster.support import ended_support
+from provd.domain.cluster import support
 from provd.domain.notifications import TOPICS
-from provd.store.database import now
+from provd.health import watch
 
 STATE = "proc/spl/kstat/zfs/rpool/state"
 
@@ -98,6 +101,7 @@ async def test_a_dead_node_is_noticed_and_notified_once_and_so_is_its_return(tmp
         assert (await health(world))[0]["pve3"]["status"] == "well"
 
 
+@pytest.mark.simulated
 async def test_a_restart_and_a_maintenance_are_normal(tmp_path):
     async with all_online(cluster_with(tmp_path, 3, members=2)) as (world, [machine], [host]):
         path = f"/api/hosts/{host['id']}"
@@ -105,6 +109,7 @@ async def test_a_restart_and_a_maintenance_are_normal(tmp_path):
             state.guests.append(Guest(vmid=102, node="pve3"))
         await health(world)
         await world.call("POST", f"{path}/snapshots")
+        machine.pace = 20  # Its reboot outlasts the grace period.
         restart = await world.call("POST", f"{path}/restart", {}, expect=202)
         assert (await world.host(host))["health"]["status"] == "restarting"
         assert (await world.until_over(restart))["outcome"] == "done"
@@ -115,8 +120,8 @@ async def test_a_restart_and_a_maintenance_are_normal(tmp_path):
         page = (await world.client.get(f"/ops/{over['id']}")).text
         assert ("End maintenance" in page, "Dismiss" in page) == (True, False)
         await world.power_off(machine)
-        for _ in range(2):
-            nodes, attention = await health(world)
+        await trio.sleep(watch.GRACE.total_seconds() + 2 * watch.EVERY)
+        nodes, attention = await health(world)
         assert (nodes["pve3"]["status"], nodes["pve3"]["online"]) == ("maintenance", False)
         assert not attention.keys() & {"offline", "leftovers"}
         assert 'data-group="maintenance">\n' in (await world.client.get("/")).text
@@ -147,7 +152,14 @@ async def test_a_degraded_pool_counts_and_one_that_cannot_be_read_is_not_well(tm
         assert (await command("cluster", "status")).status == 3
 
 
-async def test_a_lost_vote_and_a_refusing_repository_need_attention_until_they_are_repaired(tmp_path):
+def end_support_of_8(patch):
+    patch.setattr(support, "_ANNOUNCED", [support.Support(8, date(2025, 8, 31))])
+
+
+async def test_a_lost_vote_and_a_refusing_repository_need_attention_until_they_are_repaired(
+    tmp_path, monkeypatch
+):
+    patch_daemons(monkeypatch, end_support_of_8)
     async with all_online(cluster_with(tmp_path, 3, members=1)) as (world, [machine], _):
         qdevice.set_up(world.cluster)
         with world.cluster.edit() as state:
@@ -173,10 +185,9 @@ async def test_a_lost_vote_and_a_refusing_repository_need_attention_until_they_a
         nodes, attention = await health(world)
         assert not attention.keys() & {"qdevice", "no_updates"}
 
-        has_ended = ended_support("8.4", now()) is not None
         [pending] = (await world.call("GET", "/api/cluster/updates"))["hosts"]
-        assert ("support" in attention, bool(nodes["pve3"]["support_ended"])) == (has_ended, has_ended)
-        assert pending["summary"] == ("Support ended" if has_ended else "Up to date")
+        assert ("support" in attention, bool(nodes["pve3"]["support_ended"])) == (True, True)
+        assert pending["summary"] == "Support ended"
 
 
 async def test_nodes_that_refuse_provd_are_unknown_and_silent_ones_are_offline(tmp_path):

@@ -5,6 +5,8 @@ import sqlite3
 from contextlib import asynccontextmanager, closing
 from functools import partial
 
+import pytest
+
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
@@ -58,6 +60,7 @@ async def owed(world):
     return [one["step"] for one in (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]]
 
 
+@pytest.mark.real
 async def test_one_request_brings_all_guests_up_although_provd_is_killed(tmp_path):
     files = server(110, "files", "pve3", FILES, rootfs="local-lvm:vm-110-disk-0,size=1G")
     guests = [container(100), container(101, "nas", lock="backup"), container(102), files]

@@ -149,6 +149,7 @@ async def test_hosts_are_defined_in_a_file(world: World) -> None:
 
 
 @pytest.mark.skipif(os.geteuid() != 0, reason="only root can become another user")
+@pytest.mark.real
 async def test_other_users_are_told_how_to_get_access(world: World) -> None:
     await world.start()
     nobody = pwd.getpwnam("nobody").pw_uid

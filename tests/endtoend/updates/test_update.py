@@ -45,6 +45,7 @@ async def operation_of(world, host):
     return {"id": found["operation_id"]}
 
 
+@pytest.mark.real
 async def test_a_cluster_is_updated_one_member_at_a_time(tmp_path):
     async with cluster_with(tmp_path, 2, 3, members=1) as (world, [two, three], hosts):
         with world.cluster.edit() as state:
