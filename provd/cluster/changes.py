@@ -336,7 +336,9 @@ class ClusterAdmin:
         host_keys = await self._keys.of(member)
         async with AsyncExitStack() as stack:
             parameters = (member.address, self._ssh.port, self._ssh.user, key, host_keys)
-            way = self._connection.ssh_logins.lend(member.name, parameters, partial(connect, *parameters))
+            way = self._connection.ssh_logins.lend(
+                member.name, key, parameters, partial(connect, *parameters)
+            )
             try:
                 session = await stack.enter_async_context(way)
             except HostKeyMismatch as exc:

@@ -336,8 +336,6 @@ class ClusterConnection:
                 continue
             except ClusterFailed as exc:
                 failures.append(exc)
-                if isinstance(exc, LoginRefused) and isinstance(login, ApiToken):
-                    self.ssh_logins.forget()  # A takeover also removes the SSH key.
                 if isinstance(exc, LoginRefused) and login is logins[0] and len(logins) > 1:
                     self._refused.add((candidate.address, candidate.fingerprint))
                 continue

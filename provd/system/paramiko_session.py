@@ -139,12 +139,6 @@ class ParamikoSession(Session):
             with trio.move_on_after(CLOSE_SECONDS, shield=True):
                 await self.in_thread(lambda: close_quietly(channel))
 
-    async def responds(self) -> bool:
-        with suppress(SshFailed):  # Servers refuse this request, which is an answer too.
-            await _in_thread(self, lambda: self.transport.global_request("keepalive@openssh.com"))
-            return self.transport.is_active()
-        return False
-
     async def host_key(self, pinned: Collection[HostKey] | None) -> HostKey:
         if pinned is None:
             return await self.in_thread(self.shown_host_key)

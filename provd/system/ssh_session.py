@@ -101,10 +101,6 @@ class Session(ABC):
         """
 
     @abstractmethod
-    async def responds(self) -> bool:
-        """Whether the server still answers on this connection. A cancellation closes the session."""
-
-    @abstractmethod
     async def host_key(self, pinned: Collection[HostKey] | None) -> HostKey:
         """Make the handshake, and return the key of the host. It has the type of a `pinned` key, if given."""
 

@@ -164,9 +164,6 @@ class SimulatedSession(Session):
         self.drop()
         await trio.lowlevel.checkpoint()
 
-    async def responds(self):
-        return await self._exchange(ROUND_TRIP_SECONDS)
-
     async def host_key(self, pinned):
         while self._server.is_paused:
             await self._simulation.wait_for_change()

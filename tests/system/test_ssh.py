@@ -381,14 +381,6 @@ async def test_a_frozen_host_times_out(sshd: Sshd) -> None:
             os.kill(process, signal.SIGKILL)
 
 
-async def test_a_session_responds_until_its_server_ends(sshd: Sshd) -> None:
-    async with sshd.connect() as session:
-        assert await session.responds()
-        with pytest.raises(SshFailed):
-            await session.run("kill -9 $PPID; sleep 5")
-        assert not await session.responds()
-
-
 async def test_errors_of_the_caller_are_not_wrapped(sshd: Sshd) -> None:
     """The connection is closed."""
     offset = len(sshd.log.read_text())

@@ -1,23 +1,28 @@
 """Keeps SSH logins open for the next command. On a real node, a login takes longer than most commands.
 
-An open connection outlives a removed key, a broken sshd and a new firewall rule. So whoever has to know that
-provd can still log in calls `KeptLogins.forget` first, or uses `ssh.connect`.
+An open connection outlives a broken sshd and a new firewall rule. So whoever has to know that provd
+can still log in calls `KeptLogins.forget` first, or uses `ssh.connect`.
 """
 
+import logging
 from collections.abc import AsyncIterator, Callable
-from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager
+from contextlib import AbstractAsyncContextManager, AsyncExitStack, asynccontextmanager, suppress
 from math import inf
 
 import trio
 from attrs import Factory, define, field
 
+from provd.domain.errors import SshFailed
+from provd.system.keys import KeyPair
 from provd.system.ssh import Session
+
+log = logging.getLogger("provd.cluster")
 
 LogIn = Callable[[], AbstractAsyncContextManager[Session]]
 
 IDLE_SECONDS = 15.0
 REUSE_SECONDS = 60.0
-"""An older login is not lent again. This limits how long provd can use a key that a node no longer has."""
+"""An older login is not lent again. This limits how long provd can miss that it is locked out."""
 RESPONSE_SECONDS = 1.0
 """Time limit for the test of a kept login. A slow node only costs a new login."""
 
@@ -51,8 +56,10 @@ class KeptLogins:
                 self._nursery = None
 
     @asynccontextmanager
-    async def lend(self, node: str, parameters: object, log_in: LogIn) -> AsyncIterator[Session]:
-        """Lend an idle session that has just responded, or else a new one. No command is ever repeated.
+    async def lend(
+        self, node: str, key: KeyPair, parameters: object, log_in: LogIn
+    ) -> AsyncIterator[Session]:
+        """Lend an idle session whose node still has `key`, or else a new one. No command is ever repeated.
 
         `parameters` has everything on which `log_in` depends: address, port, user, key and host keys.
         An error or a cancellation in the block closes the session.
@@ -62,7 +69,7 @@ class KeptLogins:
                 yield session
             return
         node = node.lower()
-        kept = await self._take_idle(node, parameters)
+        kept = await self._take_idle(node, key, parameters)
         login, session = kept or await self._open(nursery, node, parameters, log_in)
         try:
             yield session
@@ -80,7 +87,7 @@ class KeptLogins:
                 if login.idle_session is not None:
                     login.lifetime.cancel()
 
-    async def _take_idle(self, node: str, parameters: object) -> tuple[_Login, Session] | None:
+    async def _take_idle(self, node: str, key: KeyPair, parameters: object) -> tuple[_Login, Session] | None:
         for login in self._logins:
             session, is_same = login.idle_session, (login.node, login.parameters) == (node, parameters)
             if session is not None and is_same and not login.lifetime.cancel_called:
@@ -90,8 +97,8 @@ class KeptLogins:
         login.idle_session, login.lifetime.deadline = None, inf
         is_usable = False
         try:
-            with trio.move_on_after(RESPONSE_SECONDS):
-                is_usable = await session.responds() and trio.current_time() < login.reusable_until
+            with trio.move_on_after(RESPONSE_SECONDS), suppress(SshFailed):
+                is_usable = await _has_key(session, key) and trio.current_time() < login.reusable_until
         finally:
             if not is_usable:
                 login.lifetime.cancel()
@@ -112,9 +119,21 @@ class KeptLogins:
         return login, session
 
     async def _close_at_end(self, login: _Login) -> None:
-        async with login.connection:
-            try:
+        try:
+            async with login.connection:
                 with login.lifetime:
                     await trio.sleep_forever()
-            finally:
-                self._logins.remove(login)
+        except Exception:  # It would end the daemon, whose parts all run inside of `keep`.
+            log.exception("cannot close an SSH connection to %s", login.node)
+        finally:
+            self._logins.remove(login)
+
+
+async def _has_key(session: Session, key: KeyPair) -> bool:
+    """Whether the node still lists the key, as a new login would prove.
+
+    A takeover removes it. The cluster's keys are in /etc/pve, so scripts also rely on this to know that
+    pmxcfs runs.
+    """
+    done = await session.run(f"exec grep -qsF {key.body} ~/.ssh/authorized_keys ~/.ssh/authorized_keys2")
+    return done.exit_status == 0

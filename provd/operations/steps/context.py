@@ -201,7 +201,7 @@ class Context(OperationContext):
         log_in: LogIn = partial(self.services.admin.open_node, self.node)
         if is_new:
             ssh = self.ssh
-            log_in = partial(self.services.ssh_logins.lend, self.node, ssh, ssh.open)
+            log_in = partial(self.services.ssh_logins.lend, self.node, ssh.key, ssh, ssh.open)
         pauses = Pauses(RECONNECT_SECONDS)
         while True:
             try:

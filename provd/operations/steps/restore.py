@@ -52,11 +52,7 @@ def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: flo
         step = profile_steps.Step(
             title=part_title(part), take=lambda run: take(run, plan), advice=advice, seconds=seconds
         )
-        try:
-            return await take_steps(context, context.run, [step])
-        finally:
-            if action is actions.restore_services:  # Its last command can reload sshd.
-                context.forget_logins()
+        return await take_steps(context, context.run, [step])
 
     def when(it: Situation) -> bool:
         # A clean system still gets the card names that its profile uses.
@@ -68,7 +64,7 @@ def _step(part: str, action: Callable[[Run, Plan], Awaitable[str]], seconds: flo
         title=f"Restore its {part}",
         do=do,
         when=when,
-        keeps_login=action is not actions.restore_network,
+        keeps_login=action not in (actions.restore_network, actions.restore_services),
         restores=True,
     )
 

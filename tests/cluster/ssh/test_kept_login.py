@@ -6,8 +6,11 @@ from attrs import Factory, define
 
 from provd.cluster.ssh.kept_login import IDLE_SECONDS, RESPONSE_SECONDS, REUSE_SECONDS, KeptLogins
 from provd.domain.errors import SshFailed
+from provd.system.keys import KeyPair
+from provd.system.ssh import Completed
 
 LOGIN, COMMAND = 0.25, 2
+KEY = KeyPair.generate("test")
 
 
 @define
@@ -15,15 +18,17 @@ class Session:
     commands: list = Factory(list)
     state: str = "open"
 
-    async def responds(self):
-        await trio.sleep(3600 if self.state == "silent" else 0)
-        return self.state == "open"
-
-    async def run(self, command, seconds):
+    async def run(self, command, seconds=0):
+        if KEY.body in command:
+            await trio.sleep(3600 if self.state == "silent" else 0)
+            if self.state != "open":
+                raise SshFailed("connection lost")
+            return Completed(0, "", "")
         self.commands.append(command)
         await trio.sleep(seconds)
         if command == "lost" or self.state != "open":
             raise SshFailed("connection lost")
+        return Completed(0, "", "")
 
 
 @define
@@ -41,7 +46,7 @@ class Nodes:
             session.state = "closed"
 
     async def run(self, command, node="pve1", parameters=(), seconds=COMMAND):
-        async with self.logins.lend(node, parameters, self.log_in) as session:
+        async with self.logins.lend(node, KEY, parameters, self.log_in) as session:
             await session.run(command, seconds)
 
     @property
@@ -119,6 +124,19 @@ async def test_an_idle_login_closes(autojump_clock, nodes):
     await nodes.run("a")
     await trio.sleep(IDLE_SECONDS + 1)
     assert nodes.states == ["closed"]
+
+
+async def test_a_login_that_cannot_be_closed_ends_nothing_else(autojump_clock, nodes, caplog):
+    @asynccontextmanager
+    async def log_in():
+        yield Session()
+        raise RuntimeError("can't start new thread")
+
+    async with nodes.logins.lend("pve1", KEY, (), log_in):
+        pass
+    await trio.sleep(IDLE_SECONDS + 1)
+    await nodes.run("a")
+    assert (nodes.commands, "can't start new thread" in caplog.text) == (["a"], True)
 
 
 async def test_an_old_login_ends_its_command_and_gets_no_other(autojump_clock, nodes):

@@ -7,13 +7,14 @@ from attrs import evolve
 
 from cluster.admin_lab import open_admin
 from cluster.traffic import counting
-from provd.cluster.api.member import LoginRefused
 from provd.cluster.ssh import kept_login
 from provd.domain.errors import HostKeyMismatch
 from provd.store.cluster import members
 from provd.system.keys import KeyPair
 from provd.system.ssh import AuthRefused
 from timeouts import TIMEOUT
+
+pytestmark = pytest.mark.real
 
 
 async def session_of(admin):
@@ -56,11 +57,12 @@ async def test_another_address_needs_a_new_login(lab):
     assert traffic.logins == {moved.address: 1}
 
 
-async def test_a_refused_token_ends_all_logins_as_after_a_takeover(lab):
-    with lab.cluster.edit() as state:
-        state.tokens.clear()
-    (lab.cluster.pve / "priv/authorized_keys").write_text("")
-    with pytest.raises(LoginRefused):
-        await lab.admin.guests(None, avoid="")
+@pytest.mark.parametrize(
+    "command",
+    [': >"${PROVD_ROOT:?}/etc/pve/priv/authorized_keys"', "systemctl stop pve-cluster"],
+    ids=["takeover", "pmxcfs"],
+)
+async def test_a_login_ends_with_the_key_in_etc_pve(lab, command):
+    await lab.admin.ask("pve2", command, seconds=TIMEOUT)
     with pytest.raises(AuthRefused):
         await session_of(lab.admin)

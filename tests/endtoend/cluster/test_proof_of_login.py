@@ -1,21 +1,19 @@
 """Checks and steps that have to prove provd's access use no SSH login from before."""
 
 from itertools import pairwise
-from unittest.mock import AsyncMock
 
 import pytest
 from attrs import evolve
 
+from cluster.traffic import counting
 from endtoend.cluster.test_dry_run_traffic import connected
 from provd.cluster.ssh import kept_login
 from provd.domain.operations import Kind, OperationOptions
 from provd.operations.kinds.registry import KINDS
 from provd.operations.steps import restore, set_up
-from provd.operations.steps.context import Context
 from provd.operations.steps.update.verify import VERIFY_MEMBER
 from provd.preflight.running_member import GuestChoice
 from provd.store import operations
-from provd.system.ssh import AuthRefused
 from timeouts import TIMEOUT
 
 HOST, NODE = 3, "pve3"
@@ -68,29 +66,15 @@ async def test_the_last_look_and_the_verification_log_in_again(parts, monkeypatc
     assert not await uses_kept_login(parts, context.services.gate.wait(context))
 
 
-async def test_a_step_that_can_change_the_network_or_sshd_notices_that_provd_is_locked_out(parts):
-    changing = (set_up.NETWORK, set_up.PROFILE, set_up.FINISH_PROFILE, restore.NETWORK, restore.SDN)
-    assert not any(step.keeps_login for step in changing)
+async def test_a_step_that_can_change_the_network_or_sshd_shares_no_login(parts):
+    changing = (set_up.NETWORK, set_up.PROFILE, set_up.FINISH_PROFILE)
+    assert not any(step.keeps_login for step in (*changing, restore.NETWORK, restore.SDN, restore.SERVICES))
     context = await context_of_update(parts)
-    await context.ask(': >"${PROVD_ROOT:?}/etc/pve/priv/authorized_keys"')
-    assert (await evolve(context, keeps_login=True).run("true")).exit_status == 0
-    with pytest.raises(AuthRefused):
+    assert await uses_kept_login(parts, evolve(context, keeps_login=True).run("true"))
+    with counting() as traffic:
         await context.run("true")
-
-
-async def test_no_login_outlasts_a_command_that_can_lock_provd_out(parts):
-    context = await context_of_update(parts)
-    await context.run(': >"${PROVD_ROOT:?}/etc/pve/priv/authorized_keys"')
-    with pytest.raises(AuthRefused):
         await next_session(parts)
-
-
-async def test_no_login_outlasts_the_restored_settings_of_sshd(parts, monkeypatch):
-    monkeypatch.setattr(Context, "restore_plan", AsyncMock())
-    monkeypatch.setattr(restore, "take_steps", AsyncMock())
-    context = evolve(await context_of_update(parts), keeps_login=True)
-    assert await uses_kept_login(parts, restore.FILES.do(context))
-    assert not await uses_kept_login(parts, restore.SERVICES.do(context))
+    assert traffic.logins.total() == 2
 
 
 async def test_an_irreversible_step_logs_in_again(parts, monkeypatch):
