@@ -133,6 +133,9 @@ def replace(
         body["onto"] = ask_onto(client, onto, fingerprint, password, host)
     report = with_login(body.get("onto", {}), lambda: client.post(path, body, dry_run="true"))
     if dry_run and output != "json" and onto is None:
+        for check in report["checks"]:
+            if (check["name"], check["result"]) == ("old system", "blocked") and not report["needs_word"]:
+                click.secho(f"{check['message']}\n", bold=True)  # Following the sheet erases its disk.
         print_sheet(client.get(f"{place}/installer-sheet", snapshot=body.get("snapshot")))
         click.secho("\nThe plan, with the checks for a network boot:", bold=True)
     if not dry_run and not yes and sys.stdin.isatty() and (answers := _ask(report, body)):
