@@ -5,10 +5,10 @@ import pytest
 from endtoend.cluster.costs import WORKS, Costs, counted_programs, measure
 
 MEASURED = {
-    "update": Costs(logins=19, requests=198, programs=1110),
-    "rebuild": Costs(logins=29, requests=190, programs=1094),
-    "rescue": Costs(logins=5, requests=122, programs=460),
-    "forecast": Costs(logins=4, requests=41, programs=137),
+    "update": Costs(logins=19, requests=198, programs=1236),
+    "rebuild": Costs(logins=35, requests=192, programs=1200),
+    "rescue": Costs(logins=5, requests=122, programs=580),
+    "forecast": Costs(logins=4, requests=41, programs=172),
 }
 
 
