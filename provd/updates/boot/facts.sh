@@ -19,11 +19,11 @@ active_lines() (
     done 2>/dev/null
 )
 
-# `read` takes an error for the end of a file, so the files of `active_lines` are read once with `cat`.
+# The readers of these files take an error for the end of the file.
 unreadable_settings() (
     cd "$r/etc" || exit
     for file in fstab crypttab hosts modules initramfs-tools/modules modprobe.d/*.conf modules-load.d/*.conf \
-        ../usr/lib/modprobe.d/*.conf network/interfaces network/interfaces.d/*; do
+        ../usr/lib/modprobe.d/*.conf hostname kernel/proxmox-boot-uuids kernel/*-pin default/grub default/grub.d/*.cfg; do
         [ ! -f "$file" ] || set -- "$@" "$file"
     done
     cat /dev/null "$@" >/dev/null 2>&1 ||
@@ -192,6 +192,7 @@ absent_mounts() {
 # interfaces FILE DEPTH: its settings with those of the files that it includes. Commands can hold secrets.
 interfaces() {
     [ "$2" -lt 5 ] || return 0
+    [ ! -f "$1" ] || cat "$1" >/dev/null 2>&1 || printf 'unread %s\n' "${1#"$r"}"
     active_lines "$1" | while read -r key value; do
         case "$key" in
             source | source-directory)
@@ -200,7 +201,7 @@ interfaces() {
                 for file in $value; do interfaces "$file" $(($2 + 1)); done
                 ;;
             auto | allow-* | iface | address | gateway | bridge[-_]ports | bond[-_]slaves | vlan[-_]raw[-_]device)
-                printf '%s %s\n' "$key" "$value"
+                printf 'interfaces %s %s\n' "$key" "$value"
                 ;;
         esac
     done
@@ -210,7 +211,7 @@ network() {
     file="$r/etc/network/interfaces"
     [ -e "$file" ] || return 0
     [ ! -e "$file.new" ] || [ "$(active_lines "$file")" = "$(active_lines "$file.new")" ] || echo interfaces_new
-    interfaces "$file" 0 | say interfaces
+    interfaces "$file" 0
     addresses="$(ip -o address)" || { echo "unread the addresses" && return; }
     printf '%s\n' "$addresses" | awk '!/ dynamic / { sub(/\/.*/, "", $4); print "address", $4, $2 }'
     awk -v name="$(first_line "$r/etc/hostname")" '

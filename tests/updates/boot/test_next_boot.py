@@ -304,9 +304,23 @@ async def test_module_settings_keep_odd_names_and_a_last_line_without_newline(no
     assert found.module_settings[f"/{name}"] == "blacklist b\ninstall e echo \\n\n"
 
 
-@pytest.mark.parametrize("name", ["etc/fstab", "etc/crypttab", "etc/modprobe.d/own.conf"])
+@pytest.mark.parametrize(
+    "name",
+    [
+        "etc/fstab",
+        "etc/crypttab",
+        "etc/modprobe.d/own.conf",
+        "etc/kernel/proxmox-boot-uuids",
+        "etc/network/own",
+        "boot/grub/grubenv",
+    ],
+)
 async def test_a_file_with_a_read_error_is_not_taken_for_empty(node, name):
+    kernels.use_grub(node.root)
+    node.put("etc/network/interfaces", "source /etc/network/own\n")
+    node.program("ip")
+    assert await results(node) == FINE
     node.put(name, "")
     (node.root / name).unlink()
     (node.root / name).symlink_to("/proc/self/mem")  # Reading its first byte fails with EIO.
-    assert set((await results(node, name)).values()) == {"unknown"}
+    assert set((await results(node)).values()) == {"unknown"}

@@ -11,6 +11,8 @@ boot_partitions() {
     [ -e "$1" ] && grep -sxE '[0-9A-Fa-f]{4}-[0-9A-Fa-f]{4}' "$1"
 }
 
+is_readable_or_absent() { [ ! -e "$1" ] || cat "$1" >/dev/null 2>&1; }
+
 # Prints the text, and fails if it is empty.
 nonempty() { [ -n "$1" ] && printf '%s\n' "$1"; }
 
@@ -39,7 +41,7 @@ on_partition() (
 # The choice of the GRUB in the directory $1. Each part of `default` is an index, a title or an ID, and GRUB takes
 # the first entry of a menu in which it finds none.
 grub_choice() {
-    [ -r "$1/grub.cfg" ] || return
+    [ -r "$1/grub.cfg" ] && is_readable_or_absent "$1/grubenv" || return
     grubenv="$1/grubenv" awk -v q="'" '
         BEGIN {
             while ((getline <ENVIRON["grubenv"]) > 0)
@@ -79,6 +81,7 @@ grub_choice() {
 
 # The choice of the systemd-boot in the directory $1. A setting that matches no entry leaves it to the next one.
 systemd_choice() {
+    is_readable_or_absent "$1/loader/loader.conf" || return
     entries="$(find "$1/loader/entries" -name '*.conf' -printf '%f\n' 2>/dev/null | sort -rV | grep .)" || return
     for setting in "once $(efi_variable LoaderEntryOneShot)" "efi $(efi_variable LoaderEntryDefault)" \
         "default $(awk '$1 == "default" { name = $2 } END { print name }' "$1/loader/loader.conf" 2>/dev/null)" 'default *'; do
