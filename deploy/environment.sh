@@ -39,7 +39,8 @@ apt_install() (
         "${apt[@]}" -o "DPkg::Path=$idle:/usr/sbin:/usr/bin:/sbin:/bin" "$@"
     }
     exec 4>&2 >/dev/null
-    attempt "$@" 2>/dev/null || { apt-get update -qq; attempt "$@"; }
+    install_quietly() { attempt "$@" 2>/dev/null || { apt-get update -qq; attempt "$@"; }; } >/dev/null
+    with_progress install_quietly "$@"
 )
 
 # The links that make a service start at boot.

@@ -44,7 +44,9 @@ async def _blocker_of(client: httpx.AsyncClient, host_id: int) -> str:
     plan = response.raise_for_status().json()
     if plan["verdict"] != "blocked":
         return ""
-    causes = [check["message"] for check in plan.get("checks", ()) if check["result"] == "blocked"]
+    causes = [
+        check["message"] for check in plan.get("checks", ()) if check["result"] in ("blocked", "unknown")
+    ]
     return " ".join(["a rebuild is blocked.", *causes])
 
 

@@ -55,10 +55,14 @@ async def settle_in(lab: Lab, client: httpx.AsyncClient, *, dead: bool, is_resum
             await _set_up(client, lab.directory / "recovery-key.txt")
         _mark(lab).unlink()
     async with stage("checking updates and backups"):
-        # provd refuses these without a cluster, or while it resumes an operation.
-        await client.post("/api/cluster")
-        await client.post("/api/cluster/updates")
-        await client.post("/api/recovery/check", json={})
+        for path, body in (
+            ("/api/cluster", None),
+            ("/api/cluster/updates", None),
+            ("/api/recovery/check", {}),
+        ):
+            response = await client.post(path, json=body)
+            if is_new:  # provd refuses these without a cluster, or while it resumes an operation.
+                response.raise_for_status()
     if dead:
         async with stage(f"letting {MORTAL} die"):
             await _let_die(Mailbox(lab.directory))
