@@ -11,7 +11,7 @@ from cluster.admin_lab import KILL_OWN_SSHD, PASSWORD, Lab, open_admin
 from deploy.lab.cluster import ssh_keys
 from deploy.lab.cluster.state import Guest, HaResource, HaRule
 from provd.cluster.api.member import CertificateChanged, LoginRefused
-from provd.cluster.changes import CleanedUp, ClusterAdmin
+from provd.cluster.changes import LOGIN_SECONDS, CleanedUp, ClusterAdmin
 from provd.domain.errors import ClusterFailed
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.text.secrets import Secret
@@ -20,7 +20,6 @@ from provd.store.cluster import members
 from provd.store.database import Db, now
 from provd.system.keys import KeyPair
 from tiers import needs
-from timeouts import TIMEOUT
 
 
 @pytest.fixture
@@ -217,25 +216,12 @@ async def test_skips_offline_members(lab: Lab) -> None:
     assert lab.members.members[third].ip not in str(caught.value)
 
 
-async def test_skips_a_member_that_hangs(lab: Lab, monkeypatch: pytest.MonkeyPatch) -> None:
-    """After a timeout."""
-    limit = "provd.cluster.changes.LOGIN_SECONDS"
-    monkeypatch.setattr(limit, 1)
-    first = lab.connection.remembered()[0].name
-    await lab.off(first)
-
-    async def say_nothing(stream: trio.SocketStream) -> None:
-        monkeypatch.setattr(limit, TIMEOUT)  # for the other members
-        await trio.sleep_forever()
-
-    async with trio.open_nursery() as nursery:
-        listeners = await trio.open_tcp_listeners(
-            lab.cluster.read().ssh_port, host=lab.members.members[first].ip
-        )
-        nursery.start_soon(trio.serve_listeners, say_nothing, listeners)
-        await lab.admin.expect_votes(2, avoid="nobody")
-        assert lab.cluster.read().expected_votes == 2
-        nursery.cancel_scope.cancel()
+async def test_skips_a_member_that_hangs(simulation, lab: Lab) -> None:
+    lab.members.members[lab.connection.remembered()[0].name].ssh_server.pause(True)
+    await lab.off(lab.connection.remembered()[1].name)
+    await lab.admin.expect_votes(2, avoid="nobody")
+    assert lab.cluster.read().expected_votes == 2
+    assert trio.current_time() > LOGIN_SECONDS
 
 
 async def test_a_key_that_all_members_reject(lab: Lab) -> None:

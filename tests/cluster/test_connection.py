@@ -28,7 +28,6 @@ from provd.store.cluster.created_cluster import CreatedCluster
 from provd.store.database import Store, now, open_store
 from provd.store.host_changes import Fleet
 from provd.system.keys import KeyPair, Seal
-from timeouts import TIMEOUT
 
 WRONG = ":".join(["AB"] * 32)
 
@@ -134,16 +133,13 @@ async def test_all_members_are_down(tmp_path: Path) -> None:
         assert all(f"{NET}.{number}:" in str(caught.value) for number in (1, 2, 3))
 
 
-async def test_skips_a_member_that_hangs(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+async def test_skips_a_member_that_hangs(simulation, tmp_path: Path) -> None:
     """After a timeout."""
-    patience = "provd.cluster.connection.PATIENCE_SECONDS"
-    monkeypatch.setattr(patience, 1)
     async with open_lab(tmp_path) as lab, trio.open_nursery() as nursery:
         await lab.served_by()
         asked = trio.Event()
 
         async def hang(stream: trio.SocketStream) -> None:
-            monkeypatch.setattr(patience, TIMEOUT)  # for the other members
             asked.set()
             await trio.sleep_forever()
 
@@ -345,6 +341,7 @@ async def test_a_created_cluster_needs_no_configuration(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize(("down", "number"), [([], 1), (["pve1"], 99)])
+@pytest.mark.simulated
 async def test_follows_the_connected_node_if_it_answers_at_a_new_address(tmp_path, monkeypatch, down, number):
     probed = []
 
@@ -373,10 +370,8 @@ async def test_follows_the_connected_node_if_it_answers_at_a_new_address(tmp_pat
 
         with lab.cluster.edit() as state:
             state.faults.peer_down = []
-        monkeypatch.setattr(known_members, "PROBE_AGAIN_SECONDS", 0)
-        with trio.fail_after(TIMEOUT):  # Its API does not listen again at once.
-            while lab.remembered()["pve1"][0] == first.address:
-                await lab.served_by()
+        await trio.sleep(known_members.PROBE_AGAIN_SECONDS)
+        await lab.served_by()
         assert lab.remembered()["pve1"] == (f"{NET}.1", first.fingerprint)
 
 

@@ -1,6 +1,7 @@
 """After a search for a node, reads cost fewer requests, and still say what is true now."""
 
 import pytest
+import trio
 
 from cluster.served_cluster import PASSWORD
 from cluster.test_connection import open_lab
@@ -10,12 +11,10 @@ from provd.cluster import connection
 from provd.cluster.api.member import HA_STATUS, LoginRefused
 from provd.cluster.status.survey import read_ha_services
 from provd.domain.text.secrets import Secret
-from timeouts import TIMEOUT
 
 
 @pytest.fixture
-async def lab(tmp_path, monkeypatch):
-    monkeypatch.setattr(connection, "RECENT_SECONDS", TIMEOUT)
+async def lab(tmp_path, simulation):
     async with open_lab(tmp_path) as lab:
         await lab.served_by()
         yield lab
@@ -55,9 +54,8 @@ async def test_a_forgotten_node_is_learned_again(lab):
     assert "pve2" in lab.remembered()
 
 
-async def test_an_old_search_is_repeated(lab, monkeypatch):
-    monkeypatch.setattr(connection, "RECENT_SECONDS", 0)
-    await lab.served_by()
+async def test_an_old_search_is_repeated(lab):
+    await trio.sleep(connection.RECENT_SECONDS)
     with counting() as traffic:
         await reader(lab)
     assert traffic.requests["/nodes"] == 1

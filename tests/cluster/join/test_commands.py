@@ -35,7 +35,6 @@ PVE3 = "ssh-rsa AAAAB3Nza+3 root@pve3\n"
 @pytest.fixture
 async def lab(tmp_path: Path) -> AsyncIterator[Lab]:
     async with open_lab(tmp_path / "o'root $x") as lab:
-        (lab.newcomer / "run").mkdir()
         yield lab
 
 

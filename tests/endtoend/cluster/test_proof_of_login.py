@@ -7,22 +7,18 @@ from attrs import evolve
 
 from cluster.traffic import counting
 from endtoend.cluster.test_dry_run_traffic import connected
-from provd.cluster.ssh import kept_login
 from provd.domain.operations import Kind, OperationOptions
 from provd.operations.kinds.registry import KINDS
 from provd.operations.steps import restore, set_up
 from provd.operations.steps.update.verify import VERIFY_MEMBER
 from provd.preflight.running_member import GuestChoice
 from provd.store import operations
-from timeouts import TIMEOUT
 
 HOST, NODE = 3, "pve3"
 
 
 @pytest.fixture
-async def parts(tmp_path, monkeypatch):
-    for limit in ("IDLE_SECONDS", "REUSE_SECONDS", "RESPONSE_SECONDS"):
-        monkeypatch.setattr(kept_login, limit, TIMEOUT)
+async def parts(tmp_path, simulation):
     async with connected(tmp_path, 3) as parts:
         yield parts
 
