@@ -64,7 +64,7 @@ def tier_of(item):
     for part, beginnings in SOAK.items():
         if test.startswith(beginnings) and not test.startswith(NOT_SOAK):
             return part
-    return "full" if _is_full(item) else "quick"
+    return "full" if item.get_closest_marker("full") or _is_full(item) else "quick"
 
 
 def unmatched(items):
