@@ -27,6 +27,7 @@ async def test_the_declared_interface_is_kept(parts):
         assert_kept(release / "declared.txt", current)
 
 
+@pytest.mark.real  # While the daemon is stopped, a command logs in to the nodes itself.
 @pytest.mark.parametrize("release", RELEASES, ids=lambda release: release.name)
 async def test_a_script_sees_what_it_saw(world, release):
     async def run(*words):

@@ -148,6 +148,9 @@ def send(session: requests.Session, cases: SearchStrategy[Case]) -> None:
     def send_one(case: Case) -> None:
         if isinstance(case.body, dict):
             case.body.pop("onto", None)  # provd would contact that address.
+        # The HTTP server answers for these itself. Hypothesis takes names from the modules that are loaded.
+        for name in ("Connection", "Content-Length", "Expect", "Host", "Transfer-Encoding", "Upgrade"):
+            case.headers.pop(name, None)
         case.call_and_validate(checks=CHECKS, session=session)
 
     send_one()
