@@ -154,6 +154,7 @@ async def test_the_recovered_provd_knows_each_step_and_the_former_one_changes_no
     await world.power_off(machine)
     world.release()
 
+    await world.call("POST", "/api/cluster")  # Its next check of the cluster forgets the machine of pve3.
     former = await lose_provd(world)
     await restore(world, key, login=login(world))
     assert world.rows("SELECT stage FROM departures") == [("left",)]
