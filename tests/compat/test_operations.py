@@ -1,5 +1,6 @@
 """An operation that a release has started finishes after an update."""
 
+import os
 from contextlib import asynccontextmanager
 
 import pytest
@@ -7,6 +8,7 @@ import pytest
 from compat.replay import Replay
 from compat.snapshots import FIRST, RELEASES
 from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, offer_updates, running_kernel
+from deploy.lab.runtime import SIMULATOR
 from endtoend.world import open_world
 from provd.domain.activity import Event
 
@@ -23,6 +25,9 @@ def stopped(*names):
 
 @asynccontextmanager
 async def replayed(directory, file, members=2):
+    if os.geteuid() != 0 and (simulation := SIMULATOR.get()):
+        # The recorded files belong to root, for whom this user stands on the nodes.
+        simulation.environment["TAR_OPTIONS"] = "--owner=root --group=root"
     async with open_world(directory, members=members, trusted=True) as world:
         replay = Replay(world, file.parents[1], file.stem)
         await replay.serve()

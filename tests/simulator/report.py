@@ -7,10 +7,16 @@ from typing import NamedTuple
 
 PROJECT = str(Path(__file__).parents[2])
 RANDOM = re.compile(
-    r"UPID:[^/ ]*|(?:[0-9A-Fa-f]{2}:){5,}[0-9A-Fa-f]{2}|(?<![0-9a-z])[0-9a-f]{6,}(?![0-9a-z])"
-    r"|[A-Za-z0-9+/_=-]{32,}|\b[23]\d{4}\b"
+    r"""UPID:[^/ ]*                               # a task
+    | (?:[0-9A-Fa-f]{2}:){5,}[0-9A-Fa-f]{2}       # a MAC address or a fingerprint
+    | [A-Za-z0-9+/_=-]{32,}                       # a key, a token or a UUID
+    | (?<![0-9a-z])[0-9a-f]{6,}(?![0-9a-z])       # the name of a user or a transfer
+    | PROVD[0-9A-F]{10} | serial=[\w+/=]+         # the serial number of a test machine
+    | \b[2-6]\d{4}\b                              # a port
+    """,
+    re.VERBOSE,
 )
-"""Task IDs, fingerprints, names, keys and ports. provd's secrets are random in a simulation too."""
+"""What differs between two runs with one seed. provd's secrets are random in a simulation too."""
 
 
 class Sent(NamedTuple):

@@ -25,6 +25,7 @@ from provd.system.local_socket import NAME
 from timeouts import TIMEOUT
 
 
+@pytest.mark.real  # The command draws its progress in real time.
 async def test_rebuild_a_host_and_wait(world: World) -> None:
     """A terminal shows the steps, and `operation log -f` the log. Both continue after a crash of provd."""
     await world.start()
