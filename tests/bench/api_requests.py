@@ -6,68 +6,39 @@ offered a new kernel.
     update, rebuild   the dry run for the whole cluster
     idle              one hour of the whole daemon, which begins a quarter of an hour after its start
 
-The hour passes on a clock that jumps whenever no request, login or thread is under way.
+It all runs in the simulator.
 """
 
 import argparse
 import os
 from contextlib import redirect_stdout
-from datetime import datetime, timedelta
-from email.utils import formatdate
+from functools import partial
 from pathlib import Path
 from tempfile import TemporaryDirectory
-from unittest.mock import patch
 
 import trio
-import trio.testing
 
 from cluster.traffic import counting
+from deploy.lab.runtime import SIMULATOR
 from endtoend.cluster.test_dry_run_traffic import connected
 from provd import daemon
 from provd.domain.operations import Kind
 from provd.operations.renew_cluster import RenewalRequest
 from provd.operations.start_update import ClusterUpdateRequest
+from simulator.simulation import SEED, Simulation
 
-STEP = 5
-"""Seconds. provd's intervals are multiples of it."""
-RATE = 0.1
-"""Of the clock between its jumps. All nodes share this machine, which must not cause a timeout."""
 DRY_RUNS = {"update": (ClusterUpdateRequest(), Kind.UPDATE), "rebuild": (RenewalRequest(), Kind.REBUILD)}
 
 
 async def idle_hour(config, traffic):
-    skipped = 0
-
-    class Wall(datetime):
-        @classmethod
-        def now(cls, tz):
-            return datetime.now(tz) + timedelta(seconds=skipped)
-
-        fromisoformat = datetime.fromisoformat
-
-    async def let_pass(seconds):
-        nonlocal skipped
-        for _ in range(seconds // STEP):
-            trio.lowlevel.current_clock().jump(STEP)
-            skipped += STEP
-            await trio.testing.wait_all_tasks_blocked()
-            while traffic.under_way or trio.testing.active_thread_count():
-                await trio.sleep(0.005 * RATE)
-                await trio.testing.wait_all_tasks_blocked()
-
-    with (
-        patch("provd.store.database.datetime", Wall),
-        patch(
-            "deploy.lab.cluster.https_server.formatdate", lambda at, **more: formatdate(at + skipped, **more)
-        ),
-    ):
-        async with trio.open_nursery() as nursery:
-            nursery.start_soon(daemon.run, config, {"RUNTIME_DIRECTORY": str(config.paths.state_dir)})
-            await let_pass(900)
-            traffic.requests.clear()
-            traffic.logins.clear()
-            await let_pass(3600)
-            nursery.cancel_scope.cancel()
+    environ = {"RUNTIME_DIRECTORY": str(config.paths.state_dir)}
+    async with trio.open_nursery() as nursery:
+        nursery.start_soon(daemon.run, config, environ, SIMULATOR.get().runtime())
+        await trio.sleep(900)
+        traffic.requests.clear()
+        traffic.logins.clear()
+        await trio.sleep(3600)
+        nursery.cancel_scope.cancel()
 
 
 async def measure(directory, size, works):
@@ -91,9 +62,7 @@ def main():
     arguments, first = parser.parse_args(), {}
     for size in arguments.nodes:
         with TemporaryDirectory() as directory, open(os.devnull, "w") as quiet, redirect_stdout(quiet):
-            found = trio.run(
-                measure, Path(directory), size, arguments.works, clock=trio.testing.MockClock(RATE)
-            )
+            found = Simulation(SEED).run(partial(measure, Path(directory), size, arguments.works))
         for work, traffic in found.items():
             for what, count in (("requests", traffic.requests.total()), ("logins", traffic.logins.total())):
                 ratio = count / size / first.setdefault((work, what), count / size)
