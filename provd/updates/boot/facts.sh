@@ -254,8 +254,10 @@ renamed_cards() {
 
 # From Proxmox VE 9 on, a boot applies them in the whole cluster.
 pending_sdn() {
-    [ -e "$r/usr/lib/systemd/system/pve-sdn-commit.service" ] && [ -n "$(ls -A "$r/etc/pve/sdn" 2>/dev/null)" ] || return 0
+    [ -e "$r/usr/lib/systemd/system/pve-sdn-commit.service" ] || return 0
     for part in zones vnets controllers; do
+        # A pending change is a difference between these two files, and pvesh takes seconds.
+        [ -e "$r/etc/pve/sdn/$part.cfg" ] || [ -e "$r/etc/pve/sdn/.running-config" ] || continue
         listed="$(timeout 30 pvesh get "/cluster/sdn/$part" --pending 1 --output-format json)" || echo "unread the SDN $part"
         case "$listed" in *'"state":'*) echo "sdn $part" ;; esac
     done

@@ -260,10 +260,13 @@ async def test_a_card_must_keep_its_name(node, name, booted, says):
         ("exit 2", {"next boot": "unknown"}),
     ],
 )
-async def test_a_boot_must_not_apply_changes_of_the_sdn(node, answer, expected):
+@pytest.mark.parametrize("file", ["zones.cfg", ".running-config"])
+async def test_a_boot_must_not_apply_changes_of_the_sdn(node, file, answer, expected):
     node.put("usr/lib/systemd/system/pve-sdn-commit.service", "")
-    node.put("etc/pve/sdn/zones.cfg", "")
+    node.put("etc/pve/sdn/mac-cache.json", "{}")
     node.program("pvesh", answer)
+    assert await results(node) == FINE
+    node.put(f"etc/pve/sdn/{file}", "")
     assert await results(node) == expected
 
 
