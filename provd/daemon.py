@@ -20,7 +20,7 @@ from provd.cluster.credentials.files import credentials_dir
 from provd.config.provisioning import Config, read_credential
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.duties import Duty
-from provd.domain.errors import InUse
+from provd.domain.errors import InUse, Refused
 from provd.health import own_work
 from provd.health.watch import WATCH
 from provd.images.tool_access import ServedFiles
@@ -126,10 +126,10 @@ async def run_parts(
         fingerprint = certificate.fingerprint(served_certificate(config).read_bytes())
         config = evolve(config, certificate_fingerprint=fingerprint)
     async with open_parts(config, environ) as parts, trio.open_nursery() as services:
-        services.start_soon(parts.loop_delay.measure)
         add_duties(parts, https_expiry(config))
         # Every task runs in one of these, so that only a failure to start ends the daemon.
         running, serving = partial(keep_running, parts.fleet), partial(keep_serving, parts.fleet)
+        services.start_soon(running, "the measurement of delays", parts.loop_delay.measure)
         await services.start(stop_on_signal, runtime, services.cancel_scope, parts)
         watch_types = partial(parts.server_types.watch, partial(report_server_types, parts))
         await services.start(serving, "the watch of server-types.yaml", watch_types)
@@ -228,7 +228,7 @@ def sole_daemon(state_dir: Path) -> Iterator[None]:
 
     The kernel releases the lock when the process ends.
     """
-    state_dir.mkdir(mode=0o700, parents=True, exist_ok=True)
+    _require_writable(state_dir)
     with (state_dir / "provd.lock").open("w") as file:
         try:
             fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
@@ -237,6 +237,22 @@ def sole_daemon(state_dir: Path) -> Iterator[None]:
                 f"another provd is running with the state directory {state_dir}. Stop it first"
             ) from exc
         yield
+
+
+def _require_writable(state_dir: Path) -> None:
+    """Create the state directory if it is missing. Raises `Refused` unless this user can write to it."""
+    try:
+        state_dir.mkdir(mode=0o700, parents=True, exist_ok=True)
+    except OSError as error:
+        problem = f"cannot create the state directory {state_dir}: {error.strerror}"
+    else:
+        if os.access(state_dir, os.W_OK | os.X_OK):
+            return
+        problem = f"cannot write to the state directory {state_dir}"
+    raise Refused(
+        f"{problem}. Set paths.state_dir in the configuration file (--config) to a directory that this user "
+        "can write to"
+    )
 
 
 async def report_server_types(parts: Parts) -> None:

@@ -40,7 +40,6 @@ def serve(arguments: Sequence[str]) -> int:
                 f"root. Run: runuser -u {owner.pw_name} -- provd serve"
             )
         check_credential_files(config, os.environ)
-        _require_writable(config.paths.state_dir)
         journal.set_up(sys.stderr, os.environ)
         trio.run(daemon.run, config, os.environ)
     except* (ProvdError, OSError) as group:
@@ -51,19 +50,3 @@ def serve(arguments: Sequence[str]) -> int:
         return 0
     systemd.notify(STATUS="; ".join(map(str, errors)))
     return EXIT_CONFIG if any(isinstance(one, ConfigError | StoreDamaged) for one in errors) else EXIT_FAILED
-
-
-def _require_writable(state_dir: Path) -> None:
-    """Create the state directory if it is missing. Raises `Refused` unless this user can write to it."""
-    try:
-        state_dir.mkdir(mode=0o700, parents=True, exist_ok=True)
-    except OSError as error:
-        problem = f"cannot create the state directory {state_dir}: {error.strerror}"
-    else:
-        if os.access(state_dir, os.W_OK | os.X_OK):
-            return
-        problem = f"cannot write to the state directory {state_dir}"
-    raise Refused(
-        f"{problem}. Set paths.state_dir in the configuration file (--config) to a directory that this user "
-        "can write to"
-    )
