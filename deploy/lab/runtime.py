@@ -4,7 +4,8 @@ Without a simulator, the lab runs in real time, with real SSH servers and with p
 """
 
 import time as system_time
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Iterator, Mapping
+from contextlib import contextmanager
 from contextvars import ContextVar
 from pathlib import Path
 from typing import Any, Protocol
@@ -33,7 +34,19 @@ class Programs(Protocol):
     def stop_programs(self, root: Path) -> None: ...
 
 
+class Observer(Protocol):
+    """Sees each change of a cluster's state, and each disk that provd lets a machine erase."""
+
+    def before_edit(self, state: Any) -> None: ...
+
+    def after_edit(self, state: Any, cause: str) -> None: ...
+
+    def before_erasure(self, machine: Any, disk: Any) -> None: ...
+
+
 class Simulator(Protocol):
+    observers: Mapping[Path, Observer]
+    """By the directory of their cluster."""
     programs: Programs
     ssh_servers: Mapping[Path, SshServer]
     """By the root directory of their machine."""
@@ -59,6 +72,22 @@ class Simulator(Protocol):
 
 
 SIMULATOR = ContextVar[Simulator | None]("simulator", default=None)
+CAUSE = ContextVar("cause", default="")
+"""The command or request that changes the lab now. Empty: a test does it, or a power failure."""
+
+
+@contextmanager
+def caused_by(cause: str) -> Iterator[None]:
+    token = CAUSE.set(cause)
+    try:
+        yield
+    finally:
+        CAUSE.reset(token)
+
+
+def observer_of(cluster_dir: Path) -> Observer | None:
+    simulator = SIMULATOR.get()
+    return simulator.observers.get(cluster_dir) if simulator else None
 
 
 def true_time() -> float:

@@ -52,7 +52,7 @@ def work(state: ClusterState, at: float) -> None:
                 if place.startswith("/"):
                     _write_directory(state, guest.node, place, text)
                 else:
-                    contents.ensure(state, guest.node, place).data = text
+                    contents.overwrite(state, contents.ensure(state, guest.node, place), text)
 
 
 def _write_directory(state: ClusterState, node: str, directory: str, text: str) -> None:

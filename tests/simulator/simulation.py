@@ -52,6 +52,8 @@ class Simulation:
         self.waits = []
         """What each task and process waited for at `note_waits`."""
         self.ssh_servers, self.api_servers = {}, {}
+        self.observers = {}
+        """The judge of each cluster, by its directory."""
         self.serve_ssh = partial(ssh.serve, self)
         self._changes, self._has_changed = ChangeSignal(), False
         self._messages, self._quiet = 0, trio.lowlevel.ParkingLot()

@@ -66,6 +66,8 @@ class SshServer:
         """Return a `CompletedProcess`. After a cancellation the command goes on, but cannot print."""
         lockstep, outputs = self._simulation.lockstep, (bytearray(), bytearray())
         with ExitStack() as stack:
+            for judge in self._simulation.observers.values():
+                stack.enter_context(judge.during(command))
             process, streams = self._start(command, stdin, stack)
             pidfd, ended = os.pidfd_open(process.pid), trio.Event()
             lockstep.commands.add(process.pid)

@@ -130,6 +130,15 @@ def replication(request: Request) -> Any:
     ]
 
 
+def replication_status(request: Request) -> Any:
+    """Only a migration hands the time of a job's last run to the guest's next node."""
+    return [
+        job_row(job) | {"last_sync": int(true_time()) if job.has_state else 0}
+        for job in request.state.replication
+        if job.source == request.arguments["node"] and request.caller.may("VM.Audit", f"/vms/{job.guest}")
+    ]
+
+
 def ha_current(request: Request) -> Any:
     return ha.status_rows(request.state, request.view.node)
 

@@ -30,7 +30,7 @@ from deploy.lab.cluster.membership import corosync_conf
 from deploy.lab.cluster.network import management_address
 from deploy.lab.cluster.state import ClusterNode, ClusterState
 from deploy.lab.cluster.tasks import log_migrations
-from deploy.lab.runtime import true_time
+from deploy.lab.runtime import CAUSE, observer_of, true_time
 
 
 class Cluster:
@@ -124,6 +124,8 @@ class Cluster:
             written = self._written()
             state = ClusterState.load(json.loads(written.dump()))
             ha.settle(state, true_time())
+            if observer := observer_of(self.directory):
+                observer.before_edit(state)
             yield state
             contents.realize(state)
             served_data.follow(state)
@@ -135,6 +137,8 @@ class Cluster:
             now = true_time()
             history.record(self._log, history.moment_of(written, now), history.moment_of(state, now))
             replace_file(self.document, state.dump(), 0o600)
+            if observer:
+                observer.after_edit(state, CAUSE.get())
 
     def add_member(
         self,

@@ -23,8 +23,13 @@ def read(state: ClusterState, node: str, volid: str) -> str | None:
 def write(state: ClusterState, node: str, volid: str, data: str) -> None:
     """Write to a volume, like its guest. A missing one is created."""
     realize(state)
-    ensure(state, node, volid).data = data
+    overwrite(state, ensure(state, node, volid), data)
     describe(state)
+
+
+def overwrite(state: ClusterState, volume: Volume, data: str) -> None:
+    state.writes.append((owner_of(volume.volid), volume.data, data))
+    volume.data = data
 
 
 def erase(state: ClusterState, node: str, storages: list[str]) -> None:

@@ -102,6 +102,7 @@ def move_guest(state: ClusterState, vmid: int, target: str, *, migrated_at: floa
             state.left_running += [vmid] * _is_online(state, guest.node)
     for job in state.replication:
         if job.guest == vmid:
+            job.has_state = job.has_state and (migrated_at is not None or job.source == target)
             job.complete = job.complete or job.target == target
             job.source, job.target = target, job.source if job.target == target else job.target
     for guest in state.guests:

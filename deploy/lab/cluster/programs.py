@@ -15,12 +15,15 @@ from deploy.lab.cluster.replication import pvesr
 from deploy.lab.cluster.services import cluster_of, meet_members, pmxcfs
 from deploy.lab.cluster.status import Partition, links, membership, quorum_information
 from deploy.lab.cluster.systemctl import systemctl
+from deploy.lab.cluster.zfs import zfs
+from deploy.lab.runtime import caused_by
 
 
 def main(root: Path, program: str, *words: str) -> int:
     """Returns the exit status of `program` on the machine in the directory `root`."""
     try:
-        return PROGRAMS[program](Machine(root), list(words))
+        with caused_by(" ".join([program, *words])):
+            return PROGRAMS[program](Machine(root), list(words))
     except Refused as refusal:
         print(refusal, file=sys.stderr)
         return pvecm.DIED
@@ -105,6 +108,6 @@ PROGRAMS: dict[str, Callable[[Machine, list[str]], int]] = {
     "qmrestore": backups.qmrestore,
     "systemctl": systemctl,
     "vzdump": backups.vzdump,
-    "zfs-snapshots": volumes.zfs_snapshots,
+    "zfs-snapshots": zfs,
     "zstd": backups.zstd,
 }

@@ -30,7 +30,7 @@ def pvesr(machine: Machine, words: list[str]) -> int:
         if verb == "create-local-job":
             _create(state, guest, name, arguments[1]).disable = options.get("disable") == "1"
         elif job is None:
-            problem = f"no such job '{name}'"
+            problem = "" if "force" in options else f"no such job '{name}'"
         elif verb == "run":
             problem = _why_not_run(state, job, machine.read().hostname)
             if guest and not problem:
@@ -56,7 +56,15 @@ def _create(state: ClusterState, guest: Guest | None, name: str, target: str) ->
         raise Refused(f"Guest '{name.partition('-')[0]}' does not exist.")
     if not transfers.replicated(state, guest):
         raise Refused("No replicatable volumes found")
-    job = ReplicationJob(id=name, guest=guest.vmid, source=guest.node, target=target, complete=False)
+    if target not in state.nodes:
+        raise Refused(f"Target '{target}' does not exist.")
+    if target == guest.node:
+        raise Refused("Source and target must not be identical")
+    if transfers.job_to(state, guest, target) or any(job.id == name for job in state.replication):
+        raise Refused(f"replication job '{name}' already exists")
+    job = ReplicationJob(
+        id=name, guest=guest.vmid, source=guest.node, target=target, complete=False, has_state=False
+    )
     state.replication.append(job)
     return job
 

@@ -18,7 +18,7 @@ from deploy.lab.cluster import (
 )
 from deploy.lab.cluster.request import Request, View
 from deploy.lab.cluster.tickets import ROOT, ApiError, Caller, authenticate, token_in
-from deploy.lab.runtime import true_time
+from deploy.lab.runtime import caused_by, true_time
 
 BASE = "/api2/json"
 NODE = "/nodes/{node}"
@@ -74,6 +74,7 @@ ROUTES = (
     route("GET", f"{NODE}/status", "Sys.Audit", api_status.node_status),
     route("GET", f"{NODE}/disks/list", "Sys.Audit", api_status.disks),
     route("GET", f"{NODE}/ceph/(?P<kind>mon|mgr|mds|osd)", "Sys.Audit", api_resources.ceph_services),
+    route("GET", f"{NODE}/replication", "any", api_status.replication_status),
     route("GET", f"{NODE}/network", "any", api_node.network),
     route("GET", f"{NODE}/apt/versions", "Sys.Audit", api_node.packages),
     route("GET", f"{NODE}/dns", "Sys.Audit", api_node.dns),
@@ -132,8 +133,9 @@ async def answer(
         arguments=arguments.groupdict(),
         method=method,
     )
-    data = entry.answer(request)
-    return await data if inspect.isawaitable(data) else data
+    with caused_by(f"{method} {path}"):
+        data = entry.answer(request)
+        return await data if inspect.isawaitable(data) else data
 
 
 def _check_access(access: str, caller: Caller) -> None:

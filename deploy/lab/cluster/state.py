@@ -124,6 +124,7 @@ class Volume:
     data: str
     size: int  # bytes
     snapshots: dict[str, float] = Factory(dict)  # Unix times by replication job
+    snapshot_data: str = ""  # of the newest one; empty: the data with which it was declared
     is_declared: bool = True  # no program has made it, so it has the snapshots of its guest's replicas
 
 
@@ -187,6 +188,7 @@ class ReplicationJob:
     disable: bool = False
     complete: bool = True  # the target has a replica
     error: str = ""  # why each run fails
+    has_state: bool = True  # the node of its guest knows of a run
 
 
 @define(kw_only=True)
@@ -211,6 +213,7 @@ class ClusterState:
     users: dict[str, dict[str, list[str]]] = Factory(dict)  # "user@realm": privileges by ACL path
     guests: list[Guest] = Factory(list)
     volumes: dict[str, Volume] = Factory(dict)  # see `contents`
+    writes: list[tuple[int, str, str]] = Factory(list)  # a guest, its data, and what it wrote over that
     starts: list[int] = Factory(list)  # the guests in the order in which they were started
     left_running: list[int] = Factory(list)  # guests whose file was taken from a node that ran them
     ha_resources: list[HaResource] = Factory(list)

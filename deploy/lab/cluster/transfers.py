@@ -44,7 +44,10 @@ def replicate(state: ClusterState, guest: Guest, job: ReplicationJob, now: float
     for volid in wanted:
         source = contents.ensure(state, guest.node, volid)
         source.snapshots[job.id], source.is_declared = now, False
-        contents.put(state, job.target, volid, source.data, source.size).snapshots = dict(source.snapshots)
+        copy = contents.put(state, job.target, volid, source.data, source.size)
+        copy.snapshots = dict(source.snapshots)
+        copy.snapshot_data = source.snapshot_data = source.data
+    job.has_state = True
     return ""
 
 
@@ -87,7 +90,8 @@ def migrate(state: ClusterState, guest: Guest, target: str, now: float) -> None:
         name = volid
         if contents.find(state, target, volid):
             name = contents.free_name(state, target, contents.storage_of(state, volid), guest, source.size)
-        contents.put(state, target, name, source.data, source.size).snapshots = source.snapshots
+        copy = contents.put(state, target, name, source.data, source.size)
+        copy.snapshots, copy.snapshot_data = source.snapshots, source.snapshot_data
         contents.free(state, guest.node, volid)
         guest.config[key] = guest.config[key].replace(volid, name)
 

@@ -4,6 +4,8 @@ import re
 from pathlib import Path
 from typing import Any
 
+from attrs import evolve
+
 from deploy.lab.cluster import backups, contents, volume_files
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.guest_command import Refused, changing, find_storage, split
@@ -69,17 +71,6 @@ def erase(machine: Machine, names: set[str]) -> None:
         contents.erase(state, node, [one for one, place in places.items() if place.split("/")[0] in names])
 
 
-def zfs_snapshots(machine: Machine, words: list[str]) -> int:
-    """`zfs list -H -t snapshot -o name`."""
-    state = cluster_of(machine).read()
-    for storage in state.storages:
-        for volume in contents.on_storage(state, machine.read().hostname, storage.storage):
-            dataset = f"{definition(storage).get('pool')}/{volume.volid.partition(':')[2]}"
-            for job, at in volume.snapshots.items():
-                print(f"{dataset}@__replicate_{job}_{int(at)}__")
-    return 0
-
-
 def rename_script(machine: Machine, words: list[str]) -> int:
     """`PVE::Storage::rename_volume`. It does not ask whether a guest uses the volume."""
     node, (_, old, file, *_) = machine.read().hostname, words[words.index("--") + 1 :]
@@ -89,7 +80,7 @@ def rename_script(machine: Machine, words: list[str]) -> int:
             raise Refused(f"target volume '{file}' already exists")
         if (volume := contents.find(state, node, old)) is None:
             raise Refused(f"rename '{old}' to '{new}' failed - No such file or directory")
-        contents.put(state, node, new, volume.data, volume.size)
+        state.volumes[contents.key_of(state, node, new)] = evolve(volume, volid=new, is_declared=False)
         contents.free(state, node, old)
     return 0
 

@@ -25,7 +25,7 @@ from deploy.lab.machine.packages import boot_kernel, running_kernel
 from deploy.lab.machine.processes import kill_process_tree
 from deploy.lab.machine.programs import POWER
 from deploy.lab.machine.root_directory import FIRST_BOOT, FLAG
-from deploy.lab.runtime import SIMULATOR, SshServer
+from deploy.lab.runtime import SIMULATOR, SshServer, caused_by
 
 TRIAL_UNIT = "etc/systemd/system/sysinit.target.wants/provd-boot-trial.service"
 TRIAL_SECONDS = 1
@@ -75,6 +75,7 @@ class InstalledSystem:
             await self._run_trial()
             await start_up(nursery)
 
+        word = ""
         try:
             async with self.open_power() as power, trio.open_nursery() as nursery:
                 ssh_answers(await nursery.start(self.serve_ssh))
@@ -83,7 +84,8 @@ class InstalledSystem:
                 nursery.cancel_scope.cancel(reason=word)
         finally:
             stop_daemons(self.root)
-            services.halt(machine)
+            with caused_by(word):
+                services.halt(machine)
         return word
 
     async def _run_without_network(self) -> str:

@@ -41,7 +41,7 @@ from deploy.lab.machine.programs import install_programs
 from deploy.lab.machine.relay import Relay
 from deploy.lab.machine.reports import install_report
 from deploy.lab.machine.root_directory import build_root
-from deploy.lab.runtime import SshServer
+from deploy.lab.runtime import SshServer, caused_by, observer_of
 
 
 class Phase(StrEnum):
@@ -234,7 +234,7 @@ class Machine:
             source_ip=self.ip,
             faults=self.faults,
             say=self._say,
-            erase=self._erase,
+            erase=self._wipe,
             signatures=self._signatures,
             root_pool=lambda disk: self._old_systems.labels(disk.slot),
             moment=self._moment,
@@ -265,6 +265,15 @@ class Machine:
         if not data.exists():
             return []
         return [f"{(data / 'kind').read_text().replace('osd', 'LVM2_member')} {(data / 'name').read_text()}"]
+
+    def _announce_erasure(self, disk: Disk) -> None:
+        if observer := observer_of(self.cluster_dir.resolve()):
+            observer.before_erasure(self, disk)
+
+    def _wipe(self, disk: Disk) -> None:
+        self._announce_erasure(disk)
+        with caused_by("the wipe"):
+            self._erase(disk)
 
     def _erase(self, disk: Disk) -> None:
         self._lose_volumes(disk)
@@ -314,9 +323,11 @@ class Machine:
         )
         first_boot = None if order.first_boot is None else await installer.fetch_first_boot(order.first_boot)
         await self._moment(1)
-        for disk in order.disks:
-            self._lose_volumes(disk)
-        self._remove_system()  # also if it was on another disk, because a simulated machine has only one
+        with caused_by("the installer"):
+            for disk in order.disks:
+                self._announce_erasure(disk)
+                self._lose_volumes(disk)
+            self._remove_system()  # also if it was on another disk, because a simulated machine has only one
         for disk in order.disks:
             self._erase(disk)
             self._say(f"wipes {disk.device}")

@@ -106,7 +106,7 @@ case "$*" in
 esac
 """
 _ZFS = """\
-[ "$*" != "list -H -t snapshot -o name" ] || exec "$PROVD_ROOT/usr/local/bin/zfs-snapshots"
+case "$*" in "list "*"snapshot "* | "rename "*@*) exec "$PROVD_ROOT/usr/local/bin/zfs-snapshots" "$@";; esac
 case "$*" in "get "*encryption*) printf 'encryption\\toff\\n';; esac
 """
 _VGS = """\
