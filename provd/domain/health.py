@@ -91,6 +91,8 @@ class Reading:
     """When provd first missed it."""
     expected: bool = False
     """An operation or a maintenance has explained that it is away."""
+    is_locked_out: bool = False
+    """A replacement has given the cluster a corosync key that this node lacks."""
     announced: Status | None = None
     """What provd has notified about its contact. Then it owes the notification of its return."""
     quorate: bool = True

@@ -108,6 +108,8 @@ def way_back(host: Host | None, reading: Reading, *, was_rescued: bool = False) 
         return CHECK_CLUSTER
     if contact is Contact.UNLISTED:
         advice = "If no machine will take its place, remove the host instead, with its saved settings."
+    elif reading.is_locked_out:
+        advice = f"The old system of {host.hostname} is locked out of the cluster. Finish its replacement."
     elif contact is not Contact.OFFLINE or not any(one.is_down for one in reading.guests):
         advice = f"Start {host.hostname}, or replace it if it is dead."
         if was_rescued and contact is Contact.OFFLINE:
@@ -141,6 +143,8 @@ def _way_to_quorum(reports: Collection[NodeReport]) -> Action:
     [dead] = away
     if dead.host is None or dead.reading.contact is not Contact.OFFLINE or not dead.health.is_trouble:
         return CHECK_CLUSTER
+    if dead.reading.is_locked_out:
+        return way_back(dead.host, dead.reading)
     return _rescue(dead.host, f"Start {dead.name}. If it is dead, a rescue can give the quorum back.")
 
 

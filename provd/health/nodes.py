@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from datetime import datetime
 
-from attrs import frozen
+from attrs import evolve, frozen
 
 from provd.absence.away import Away
 from provd.domain.cluster.guest_progress import GuestStage
@@ -13,8 +13,8 @@ from provd.domain.health import Contact, Health, NodeState, Reading, health_of
 from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Kind
-from provd.store import hosts, operations
-from provd.store.cluster import guest_progress, maintenance, node_readings, snapshots, updates
+from provd.store import hosts, leftovers, operations
+from provd.store.cluster import guest_progress, maintenance, node_readings, replacements, snapshots, updates
 from provd.store.database import Db, now
 
 _FOR_A_NODE_THAT_IS_OFF = (Kind.REPLACE, Kind.DECOMMISSION, Kind.WIPE)
@@ -57,9 +57,14 @@ def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState
         operation = active.get(host.id) if host is not None else None
         is_taken = host is not None and host.state not in SETTLED
         is_given_up = operation is not None and operation.kind in _FOR_A_NODE_THAT_IS_OFF
+        is_locked_out = (
+            host is not None
+            and reading.contact is not Contact.ONLINE
+            and replacements.LOCKED_OUT in leftovers.steps(db, host.id)
+        )
         state = NodeState(
             name=name,
-            reading=reading,
+            reading=evolve(reading, is_locked_out=is_locked_out),
             operation=operation,
             may_go_down=name in changing or is_taken or is_given_up,
             in_maintenance=name in emptied,

@@ -6,6 +6,7 @@ from attrs import evolve
 from contract.scratch import until
 from provd.absence.replies import parse_votes, votes_command
 from provd.cluster.leave.commands import expected_command, stop_corosync_command
+from provd.cluster.replace.corosync_key import reload_command
 from provd.cluster.status.fencing import Fencing, read_fencing
 from provd.cluster.status.survey import survey
 from provd.domain.cluster.quorum import RESET_VOTES, regain_command
@@ -65,6 +66,9 @@ async def test_a_last_node_changes_nothing_until_its_votes_are_lowered(pve, scra
     await one.output(expected_command(1))
     await until_spare(pve, 0)
     await scratch.machine()
+
+    await one.output(reload_command((await survey(pve.api)).cluster))
+    assert (await votes(one)).spare == 0
 
     await one.output("corosync-cfgtool -R")
     await until_spare(pve, -1)

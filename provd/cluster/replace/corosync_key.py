@@ -7,13 +7,16 @@ with another file drops out then. So the files are exchanged only after each mem
 import re
 import secrets
 from base64 import b64encode
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping
 from contextlib import AsyncExitStack
+from importlib.resources import files
 
 import trio
 
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.ssh.shell import shell
+from provd.domain.cluster.cluster import Cluster
+from provd.domain.cluster.quorum import regain_command
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.ssh import Session
@@ -42,7 +45,7 @@ rm -f "$key.provd-old"
 """
 _DISCARD = f'{_KEY}rm -f "$key.provd-new"\n'
 _FINISH = f'{_KEY}rm -f "$key.provd-old"\n'
-_RELOAD = "corosync-cfgtool -R >&2"
+_RELOAD = files(__package__).joinpath("reload.sh").read_text()
 
 _READ = f"""{_KEY}\
 base64 -w 0 "$key" && echo && base64 -w 0 "${{PROVD_ROOT:-}}/etc/pve/corosync.conf"
@@ -56,18 +59,27 @@ mv -f "$conf.provd-new" "$conf" && mv -f "$key.provd-new" "$key" && systemctl re
 """
 
 
-async def renew_key(
-    admin: ClusterAdmin, members: Sequence[str], last_look: Callable[[], Awaitable[str]]
-) -> None:
-    """`members` are all that are online. The caller holds the membership lock. Raises `ClusterFailed`.
+class KeyUnchanged(ClusterFailed):
+    """The exchange has failed, and each node has its old key again."""
 
-    The logins can take a minute, so `last_look` follows them. It returns why the key must stay.
+
+def reload_command(cluster: Cluster) -> str:
+    """Build the command that makes corosync load its key without losing the quorum."""
+    return shell(_RELOAD, *(regain_command(cluster).split() if cluster.spare_votes() < 0 else ()))
+
+
+async def renew_key(
+    admin: ClusterAdmin, cluster: Cluster, before_switch: Callable[[], Awaitable[str]]
+) -> None:
+    """Give all online nodes a new key. The caller holds the membership lock. Raises `ClusterFailed`.
+
+    `before_switch` runs after the logins, which can take a minute. It returns why the key must stay.
     """
     line = b64encode(secrets.token_bytes(KEY_BYTES)) + b"\n"
     async with AsyncExitStack() as stack:
         sessions: dict[str, Session] = {}
         with trio.move_on_after(PREPARE_SECONDS) as preparing:
-            for name in members:
+            for name in (node.name for node in cluster.nodes if node.online):
                 try:
                     sessions[name] = await stack.enter_async_context(admin.open_node(name))
                 except SshFailed as exc:
@@ -75,21 +87,23 @@ async def renew_key(
                 await _run(name, sessions[name], _RECEIVE, line)
         if preparing.cancelled_caught:
             raise ClusterFailed(f"the nodes did not get a new corosync key within {PREPARE_SECONDS:.0f} s")
-        if obstacle := await last_look():
+        if obstacle := await before_switch():
             await _on_all(sessions, _DISCARD)
             raise ClusterFailed(obstacle)
-        await _switch(sessions)
+        await _switch(sessions, reload_command(cluster))
 
 
-async def _switch(sessions: Mapping[str, Session]) -> None:
+async def _switch(sessions: Mapping[str, Session], reload: str) -> None:
     """A cancellation waits, so that it does not leave the members with different files."""
     if problem := await _on_all(sessions, _EXCHANGE):
-        left = await _on_all(sessions, _REVERT)
-        advice = f"Make /etc/corosync/authkey the same on all nodes before corosync reloads: {left}"
-        raise ClusterFailed(f"the corosync key was not changed: {problem}", advice=[advice] if left else [])
+        message = f"the corosync key was not changed: {problem}"
+        if left := await _on_all(sessions, _REVERT):
+            advice = f"Make /etc/corosync/authkey the same on all nodes before corosync reloads: {left}"
+            raise ClusterFailed(message, advice=[advice])
+        raise KeyUnchanged(message)
     first = next(iter(sessions))
-    if problem := await _on_all({first: sessions[first]}, _RELOAD):
-        raise ClusterFailed(f"all nodes have the new key, but corosync has not loaded it: {problem}")
+    if problem := await _on_all({first: sessions[first]}, reload):
+        raise ClusterFailed(f"all nodes have the new key, but corosync may not have loaded it: {problem}")
     if problem := await _on_all(sessions, _FINISH):
         raise ClusterFailed(f"corosync has the new key, but a copy of the old one is left: {problem}")
 
@@ -126,11 +140,11 @@ async def uses_key(admin: ClusterAdmin, *, avoid: str) -> bool:
 
 async def catch_up(admin: ClusterAdmin, name: str) -> None:
     """Give a member that was offline the key and the configuration. Raises `ClusterFailed`."""
-    files = "\n".join((await admin.run(shell(_READ), avoid=name)).stdout.split())
+    encoded = "\n".join((await admin.run(shell(_READ), avoid=name)).stdout.split())
     try:
         with trio.fail_after(PREPARE_SECONDS):
             async with admin.open_node(name) as session:
-                await _run(name, session, _CATCH_UP, f"{files}\n".encode())
+                await _run(name, session, _CATCH_UP, f"{encoded}\n".encode())
     except (SshFailed, trio.TooSlowError) as exc:
         raise ClusterFailed(f"{name}: {str(exc) or 'it does not answer'}") from exc
 

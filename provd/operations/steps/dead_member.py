@@ -8,7 +8,7 @@ import trio
 from attrs import evolve
 
 from provd.cluster.replace import commands
-from provd.cluster.replace.corosync_key import catch_up, renew_key, uses_key
+from provd.cluster.replace.corosync_key import KeyUnchanged, catch_up, renew_key, uses_key
 from provd.cluster.replace.remains import output_of
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.replacement import FormerHost, FormerSystem, NewMachine, Replacement
@@ -132,10 +132,17 @@ def _system_of(db: Db, host: Host) -> FormerSystem:
 
 def _to_put_back(context: Context) -> FormerHost | None:
     """Until the old system is locked out or a new one is installed, the host can be its old machine again."""
-    if context.has_done(RENEW_KEY.name):
+    if _has_switched_key(context):
         return None
     is_untouched = context.onto is not None and context.must_leave
     return _former(context) if is_untouched or context.host.state not in ANSWERED else None
+
+
+def _has_switched_key(context: Context) -> bool:
+    """Whether this operation may have locked the old system out."""
+    former = _former(context)
+    was_locked_out = former is not None and replacements.LOCKED_OUT in former.leftovers
+    return context.has_done(RENEW_KEY.name) or (context.owes(replacements.LOCKED_OUT) and not was_locked_out)
 
 
 def _former(context: Context) -> FormerHost | None:
@@ -215,6 +222,18 @@ async def _runs_again(context: Context) -> str:
     return ""
 
 
+async def _record_lockout(context: Context) -> str:
+    """Record the new key before corosync gets it, or return why the old one must stay."""
+    obstacle = await _runs_again(context)
+    if context.must_leave and not obstacle:
+        message = (
+            "Its old system is locked out by a new corosync key, but the cluster still lists the node. "
+            f"Keep that system off, and finish with `provd host replace {context.host.hostname}`."
+        )
+        await context.owe(replacements.LOCKED_OUT, message)
+    return obstacle
+
+
 async def _renew_key(context: Context) -> str:
     admin = context.services.admin
     await context.services.membership_lock.acquire(context.operation)
@@ -226,7 +245,15 @@ async def _renew_key(context: Context) -> str:
             SHARE_KEY.name, f"These nodes were offline and need the new corosync key: {offline}."
         )
     online = [node.name for node in cluster.nodes if node.online]
-    await renew_key(admin, online, partial(_runs_again, context))
+    was_locked_out, failure = context.owes(replacements.LOCKED_OUT), None
+    try:
+        await renew_key(admin, cluster, partial(_record_lockout, context))
+    except KeyUnchanged as exc:
+        failure = exc
+    if failure is not None:
+        if not was_locked_out:
+            await context.resolve(replacements.LOCKED_OUT)
+        raise failure
     if not context.must_leave:
         await context.services.membership_lock.release(context.operation)
     if not await uses_key(admin, avoid=context.node):
@@ -340,7 +367,7 @@ async def _until_online(context: Context, name: str) -> None:
 
 
 def _on_cancel(context: Context) -> Iterator[str]:
-    if context.has_done(RENEW_KEY.name):
+    if _has_switched_key(context):
         yield f"The old system of {context.node} stays locked out of the cluster."
     if context.has_left:
         yield f"{context.node} stays removed from the cluster. The configurations of its guests stay."
@@ -359,7 +386,7 @@ CONFIRM_DEAD = Step(
 RENEW_KEY = Step(
     name="renew_key", title="Give the cluster a new corosync key", do=_renew_key, on_cancel=_on_cancel
 )
-REMOVE_DEAD = Step(name="remove_dead", title="Remove the dead node", do=_remove)
+REMOVE_DEAD = Step(name=replacements.LOCKED_OUT, title="Remove the dead node", do=_remove)
 REVOKE_KEYS = Step(name="revoke_keys", title="Revoke the keys of the old system", do=_revoke_keys)
 FORGET_CEPH = Step(
     name="forget_ceph",

@@ -26,7 +26,7 @@ from provd.operations.steps.last_node import LastNode
 from provd.operations.steps.qdevice import plan_connection
 from provd.operations.steps.step import Step, Undo
 from provd.store import activity
-from provd.store.cluster import moves
+from provd.store.cluster import moves, replacements
 from provd.store.database import now
 from provd.store.machines import identities
 from provd.system.ssh import AuthRefused
@@ -89,8 +89,9 @@ async def _join(context: Context) -> None:
     with join_deadline(context):
         await joiner.run(context, context.ssh, await _links(context))
     await owe_start(context)
-    if context.owes(moves.WAITS):
-        await context.resolve(moves.WAITS)
+    for leftover in (moves.WAITS, replacements.LOCKED_OUT):
+        if context.owes(leftover):
+            await context.resolve(leftover)
 
 
 async def _finish(context: Context) -> None:

@@ -8,6 +8,9 @@ from provd.domain.operations import Kind, Stage
 from provd.store.database import Db
 from provd.store.machines.hardware import PARSER, to_json
 
+LOCKED_OUT = "remove_dead"
+"""The leftover of a node that the cluster still lists, although its old system lacks the corosync key."""
+
 
 def put(db: Db, operation_id: OperationId, replacement: Replacement) -> None:
     query = "INSERT INTO replacements (operation_id, replacement) VALUES (?, ?)"

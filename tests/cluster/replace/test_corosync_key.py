@@ -5,10 +5,13 @@ from contextlib import asynccontextmanager
 import pytest
 
 from fake_root import FakeRoot
-from provd.cluster.replace.corosync_key import renew_key, uses_key
+from provd.cluster.replace.corosync_key import KeyUnchanged, renew_key, uses_key
+from provd.domain.cluster.cluster import Cluster, Node
 from provd.domain.errors import ClusterFailed, SshFailed
 
 KEY, OLD = "etc/corosync/authkey", "the old key"
+NODES = tuple(Node(name=f"pve{number}", nodeid=number, online=number != 3) for number in (1, 2, 3, 4))
+CLUSTER = Cluster(name="lab", version=1, quorate=True, nodes=NODES)
 
 
 class Members:
@@ -47,7 +50,7 @@ async def no_obstacle():
 
 
 async def test_corosync_reloads_once_after_all_members_have_the_same_new_key(members, tmp_path):
-    await renew_key(members, list(members.roots), no_obstacle)
+    await renew_key(members, CLUSTER, no_obstacle)
     [(name, key, mode)] = members.files()
     assert (name, len(key), mode) == ("authkey", 256, 0o400)
     assert members.reloads() == ["corosync-cfgtool -R"]
@@ -57,15 +60,15 @@ async def test_corosync_reloads_once_after_all_members_have_the_same_new_key(mem
 async def test_no_key_changes_if_a_member_does_not_answer(members):
     members.unreachable = {"pve4"}
     with pytest.raises(ClusterFailed, match="pve4"):
-        await renew_key(members, list(members.roots), no_obstacle)
+        await renew_key(members, CLUSTER, no_obstacle)
     assert {root.read(KEY) for root in members.roots.values()} == {OLD}
     assert members.reloads() == []
 
 
 async def test_the_others_get_the_old_key_back_if_one_cannot_take_the_new_one(members):
     members.roots["pve2"].program("mv", "echo 'Read-only file system' >&2; exit 1")
-    with pytest.raises(ClusterFailed, match="pve2: Read-only file system"):
-        await renew_key(members, list(members.roots), no_obstacle)
+    with pytest.raises(KeyUnchanged, match="pve2: Read-only file system"):
+        await renew_key(members, CLUSTER, no_obstacle)
     assert members.files() == {("authkey", OLD.encode(), 0o400)}
     assert members.reloads() == []
 
@@ -75,7 +78,7 @@ async def test_another_attempt_repairs_an_interrupted_exchange(members):
     (members.roots["pve1"].root / KEY).unlink()
     members.roots["pve1"].put(KEY, "of the interrupted attempt")
     members.roots["pve2"].put(f"{KEY}.provd-new", "of the interrupted attempt", 0o400)
-    await renew_key(members, list(members.roots), no_obstacle)
+    await renew_key(members, CLUSTER, no_obstacle)
     [(name, key, _)] = members.files()
     assert (name, len(key)) == ("authkey", 256)
 
@@ -99,5 +102,5 @@ async def test_the_key_stays_if_the_last_look_after_the_logins_objects(members):
 
     before = files()
     with pytest.raises(ClusterFailed, match="runs again"):
-        await renew_key(members, list(members.roots), look)
+        await renew_key(members, CLUSTER, look)
     assert files() == before
