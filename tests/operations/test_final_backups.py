@@ -138,14 +138,23 @@ async def test_a_backup_that_is_not_restored_is_named_before_provd_forgets_it(co
     assert "nas:first" in str(context.report.call_args)
 
 
-async def test_a_backup_server_that_has_skipped_a_file_has_no_final_backup(tmp_path):
+@pytest.mark.parametrize(
+    "warning",
+    [
+        'failed to open file: "photos": access denied',
+        'warning: failed to stat file: "photos": access denied',
+        'Access denied while listing "photos"',
+        'warning: stale file handle encountered while reading: "photos"',
+    ],
+)
+async def test_a_backup_server_that_has_skipped_a_file_has_no_final_backup(tmp_path, warning):
     node, name = FakeRoot(tmp_path), "ct/100/2026-01-01T03:00:00Z"
     node.put("etc/pve/nodes/pve3/lxc/100.conf", "")
     node.program("hostname", "echo pve3")
     node.program("pct", "echo status: stopped")
     node.program("pvesm", f"echo {tmp_path}")
     made = f"echo \"INFO: creating Proxmox Backup Server archive '{name}'\""
-    node.program("vzdump", f"{made}; echo 'INFO: failed to open file: \"photos\": access denied'")
+    node.program("vzdump", f"{made}; echo 'INFO: {warning}'")
     with pytest.raises(ClusterFailed, match="photos"):
         await commands.back_up(node.run, GUEST, ["rootfs"], "pbs", "first")
     node.program("vzdump", made)

@@ -104,8 +104,11 @@ case "$verb" in
         if [ ! -e "$log.done" ]; then
             (back_up "$@") >"$log" 2>&1 || fail "$(why_failed "$log")"
             # The client of a backup server skips such a file, and succeeds (pbs-client, pxar/create.rs).
-            ! skipped="$(grep -m 1 -o 'failed to open file.*access denied' "$log")" ||
-                fail "its backup lacks files whose owner is not a user of the container: $skipped"
+            # The rest of its warning differs between system calls and releases.
+            ! skipped="$(grep -i -m 1 'access denied' "$log")" ||
+                fail "its backup lacks files whose owner is not a user of the container: ${skipped#INFO: }"
+            ! skipped="$(grep -iE -m 1 'stale file handle|file vanished' "$log")" ||
+                fail "its backup lacks files that could not be read: ${skipped#INFO: }"
             : >"$log.done"
         fi
         grep "^INFO: creating .* archive '" "$log" || fail "vzdump has made no backup"
