@@ -131,3 +131,16 @@ async def test_a_stopped_machine_is_backed_up_when_its_device_is_free(tied):
 async def test_a_storage_that_no_installer_creates_is_named(tied, storage):
     check = found(CONSENT, await tied(guest(100, disk(storage))), NAME)
     assert ("`provd host repair pve3`" in check.advice) == (storage == "fast")
+
+
+@pytest.mark.parametrize(
+    ("volume", "unprivileged", "blocks"),
+    [("local-lvm:b", 1, True), ("local-lvm:b", 0, False), ("tank:b", 1, False), ("/tank/photos", 1, False)],
+)
+async def test_a_volume_that_would_lose_its_mapped_owners_is_named(tied, volume, unprivileged, blocks):
+    lines = (ROOTFS, f"unprivileged: {unprivileged}", f"mp0: {volume},mp=/a,idmap=u:33:1000:1")
+    facts = await tied(guest(100, *lines, kind="lxc"))
+    assert (LEFT_OUT in blocked(CONSENT, facts)) == blocks
+    if blocks:
+        check = found(CONSENT, facts, LEFT_OUT)
+        assert ("mp0 of 100" in check.message, "`idmap`" in check.message, check.final) == (True, True, False)

@@ -7,6 +7,7 @@ from provd.absence.guest_plan import plan_guests
 from provd.absence.replication import jobs_of
 from provd.absence.sit_out.plan import BackupPlan
 from provd.cluster.replace.backups import why_id_is_refused
+from provd.cluster.status.guest_config import is_true
 from provd.domain.checks import Check, blocked, impossible, waiting, warning
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.placement import Way
@@ -129,12 +130,30 @@ def left_out(absence: Absence, facts: AbsenceFacts) -> Check | None:
         if use.is_data and use.key != "vmstate" and all(one.name != use.name for one in plan.saved(guest))
     ]
     notes = " ".join(_lesser_losses(plan))
-    if not data:
-        advice = "Save what you need of that first."
-        return warning(LEFT_OUT, notes, advice=advice) if notes else None
-    message = f"No backup can hold these, and they may be erased: {listed(data, 20)}. {notes}"
-    advice = "Attach or remove an unused disk. Move a directory to a data disk, and change the guest's path."
-    return blocked(LEFT_OUT, message.rstrip(), advice=advice)
+    messages, advice = [], []
+    if data:
+        messages.append(f"No backup can hold these, and they may be erased: {listed(data, 20)}.")
+        advice.append(
+            "Attach or remove an unused disk. Move a directory to a data disk, and change the guest's path."
+        )
+    if remapped := list(_remapped_volumes(plan)):
+        messages.append(
+            "A backup ignores the option `idmap`, so files in these volumes can lose their owners: "
+            f"{listed(remapped, 20)}."
+        )
+        advice.append("Move a volume with `idmap` to a data disk, or archive its files inside the container.")
+    if messages:
+        return blocked(LEFT_OUT, " ".join([*messages, notes]).rstrip(), advice=" ".join(advice))
+    return warning(LEFT_OUT, notes, advice="Save what you need of that first.") if notes else None
+
+
+def _remapped_volumes(plan: BackupPlan) -> Iterator[str]:
+    """Yield the saved volumes with an ID map. Only the start of an unprivileged container applies it."""
+    for guest in plan.backed_up:
+        config = plan.places.configs[guest.vmid]
+        if is_true(config.settings.get("unprivileged")) or "lxc.idmap" in dict(config.raw):
+            keys = (volume.key for volume in plan.saved(guest))
+            yield from (f"{key} of {guest.vmid}" for key in keys if "idmap" in config.options(key))
 
 
 def _lesser_losses(plan: BackupPlan) -> Iterator[str]:
