@@ -108,3 +108,8 @@ def test_only_a_numeric_tag_gets_into_a_command():
 def test_a_refused_network_boot_leads_to_the_sheet(lack):
     [check] = run_checks(evolve(GOOD, **lack)).blockers
     assert "`provd host sheet pve3`" in check.advice
+
+
+def test_the_sheet_warns_against_setting_up_the_network_twice():
+    advice = network_advice("20", lacp=True)
+    assert ("Before Proxmox VE 9.3" in advice, "never both" in advice) == (True, True)

@@ -1,4 +1,4 @@
-"""Makes a fresh system reachable behind a tagged port or LACP. The installer only bridges one plain card."""
+"""Makes a fresh system reachable behind a tagged port or LACP. By default, it bridges one plain card."""
 
 import re
 
@@ -9,10 +9,15 @@ def network_advice(tag: str, *, lacp: bool) -> str:
     needs = [f"the tagged VLAN {tag}"] * bool(tag) + ["LACP"] * lacp
     if not needs:
         return ""
-    start = f"The installer cannot set up {' or '.join(needs)}."
+    start = (
+        f"Before Proxmox VE 9.3, the installer cannot set up {' or '.join(needs)}. "
+        "A later one has options for a VLAN and a bond: use either those or the console, never both."
+    )
     if not console_commands(tag, lacp=lacp):
-        return f"{start} Set that up in {FILE} at the console, and run `ifreload -a`."
-    return f"{start} If its port on the switch needs that, log in as root at its console, and type once:"
+        return f"{start} At the console, set that up in {FILE}, and run `ifreload -a`."
+    return (
+        f"{start} If its port on the switch still needs that, log in as root at its console, and type once:"
+    )
 
 
 def console_commands(tag: str, *, lacp: bool) -> list[str]:
