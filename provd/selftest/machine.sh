@@ -29,7 +29,7 @@ read_volumes() {
         *"storage '$storage' does not exist" | *"storage '$storage' is not available on node "*) ;;
         *) fail "cannot look for its disks: $listed" ;;
     esac
-    volumes="$(printf '%s\n' "$listed" | awk '$1 ~ /:/ && $3 == "images" { print $1 }' | xargs)"
+    volumes="$(printf '%s\n' "$listed" | awk '$1 ~ /:/ && $3 ~ /^(images|vm-vol)$/ { print $1 }' | xargs)"
 }
 
 # The description is a comment at the top of the file.
@@ -115,7 +115,7 @@ destroy() {
     done
     # qm only warns about a disk that it cannot remove.
     read_volumes
-    [ -z "$volumes" ] || fail "its disks still exist: $volumes. Remove each with \`pvesm free\`"
+    [ -z "$volumes" ] || fail "its disks still exist: $volumes. Remove each with \`pvesm free\` on $(hostname)"
 }
 
 [ -e "$r/etc/pve/local" ] || fail "/etc/pve is not mounted"

@@ -10,6 +10,7 @@ from ipaddress import IPv4Interface
 from attrs import frozen
 
 from provd.cluster.ssh.shell import shell
+from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 
@@ -86,7 +87,7 @@ def _storages(text: str, node: str) -> list[Storage]:
             )
             for row in json.loads(text)
             if (row.get("type"), row.get("node"), row.get("status")) == ("storage", node, "available")
-            and "images" in row.get("content", "").split(",")
+            and takes_disks_of("qemu", row.get("content", ""))
             and row.get("plugintype") not in _CANNOT_ALLOCATE
         ]
     except (ValueError, TypeError, KeyError, AttributeError) as exc:

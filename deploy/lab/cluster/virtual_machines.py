@@ -118,7 +118,7 @@ def allocate(state: ClusterState, guest: Guest, name: str, size: int) -> str:
     """Returns the ID of a new empty volume on the storage `name`."""
     storage = find_storage(state, guest.node, name)
     content, what = ("rootdir", "container directories") if guest.type == "lxc" else ("images", "vm images")
-    if content not in storage.content:
+    if {content, f"{noun(guest).lower()}-vol"}.isdisjoint(storage.content.split(",")):
         raise Refused(f"storage '{name}' does not support {what}")
     volid = contents.free_name(state, guest.node, storage, guest, size)
     return contents.put(state, guest.node, volid, "", size).volid

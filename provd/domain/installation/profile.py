@@ -66,6 +66,9 @@ class Content(StrEnum):
     VZTMPL = "vztmpl"
     SNIPPETS = "snippets"
     IMPORT = "import"
+    VM_VOL = "vm-vol"
+    VM_STATE = "vm-state"
+    CT_VOL = "ct-vol"
 
 
 @frozen(kw_only=True)

@@ -12,6 +12,7 @@ from provd.cluster.replace import remains
 from provd.cluster.replace.offers import read_offers
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
 from provd.cluster.status.guest_config import GuestConfig
+from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host
 from provd.domain.rescue.home import RescuedGuest
@@ -111,7 +112,7 @@ def _said(answer: T | NoAnswer) -> T:
 
 
 def _has_disks(storage: StorageDefinition) -> bool:
-    return not storage.disable and not {"images", "rootdir"}.isdisjoint(storage.content.split(","))
+    return not storage.disable and any(takes_disks_of(kind, storage.content) for kind in ("qemu", "lxc"))
 
 
 def _uses(

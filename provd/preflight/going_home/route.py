@@ -11,6 +11,7 @@ from provd.cluster.replace.remains import StorageDefinition, StoredGuest
 from provd.cluster.status.guest_config import GuestConfig, Volume
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.cluster.migration import Migration, Room
+from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.rescue.home import RescuedGuest
 from provd.domain.rescue.names import endangers, is_template, stem
 from provd.preflight.going_home.belongings import Home
@@ -155,9 +156,8 @@ def _local(stored: StoredGuest, home: Home) -> Iterator[tuple[StorageDefinition,
 
 
 def _takes(home: Home, name: str, stored: StoredGuest) -> bool:
-    content = "rootdir" if stored.kind == "lxc" else "images"
     is_used = any(one.storage == name for one in stored.disks)
-    return name in home.listed and (is_used or content in home.storages[name].content.split(","))
+    return name in home.listed and (is_used or takes_disks_of(stored.kind, home.storages[name].content))
 
 
 def _travels(volume: Volume, source: StorageDefinition, target: StorageDefinition, is_live: bool) -> bool:

@@ -23,6 +23,7 @@ from provd.domain.cluster.fates import (
     fate_of,
 )
 from provd.domain.cluster.sit_out import Sitter
+from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.preflight.replacement.backup_search import with_backup
@@ -293,8 +294,10 @@ class FateReader(Inquiry):
 
 def _unless_hidden(found: VolumeFate, guest: StoredGuest, storage: StorageDefinition | None) -> VolumeFate:
     """A storage lists only the content that it allows. A container on ZFS runs without that."""
-    content, title = ("rootdir", "Container") if guest.kind == "lxc" else ("images", "Disk image")
-    if found.place is not Place.ABSENT or storage is None or content in (storage.content or content):
+    if found.place is not Place.ABSENT or storage is None:
         return found
+    if not storage.content or takes_disks_of(guest.kind, storage.content):
+        return found
+    title = "Container" if guest.kind == "lxc" else "Disk image"
     note = f"{storage.storage} only lists it if you allow the content “{title}” there"
     return evolve(found, place=Place.UNREACHABLE if storage.is_shared else Place.UNKNOWN, note=note)

@@ -8,6 +8,7 @@ from provd.cluster.guest_restore.slots import is_cloud_init
 from provd.cluster.status.guest_config import Volume
 from provd.domain.cluster.fates import Place
 from provd.domain.cluster.migration import NewVolume
+from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.rescue.plan import GuestChoice, Loss, Source
 from provd.domain.text.untrusted_json import one_line
 from provd.preflight.rescue import fittings
@@ -129,11 +130,10 @@ def _storages(facts: RescueFacts, one: Stranded, disk: Volume, node: str) -> lis
 
     No guest gets a new dependency on another one.
     """
-    content = "rootdir" if one.guest.kind == "lxc" else "images"
     others = [
         it
         for it in facts.storages.values()
-        if content in it.content.split(",") and not facts.servers.of_storage(it.storage, node)
+        if takes_disks_of(one.guest.kind, it.content) and not facts.servers.of_storage(it.storage, node)
     ]
     others.sort(
         key=lambda it: (is_detour(facts, disk, it.storage), it.is_shared, it.is_directory, it.storage)

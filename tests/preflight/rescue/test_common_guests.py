@@ -104,3 +104,15 @@ async def test_the_plan_names_the_backup_jobs_that_have_died_with_the_node(tmp_p
     found = await backups.read_bound_jobs(node.run, "pve3")
     check = decide(facts(guest(100, ON_NAS), backup_jobs=found), RescueRequest()).checks[-1]
     assert (found, check.name, check.blocks) == (("a",), "backup jobs", False)
+
+
+@pytest.mark.parametrize(
+    ("content", "placed"),
+    [("vm-vol,iso", [100]), ("ct-vol", [101]), ("images,rootdir", [100, 101]), ("vm-state", [])],
+)
+def test_a_storage_takes_guests_by_the_content_types_of_each_release(content, placed):
+    found = facts(
+        guest(100, "scsi0: gone:a,size=1G", backup=1), guest(101, "rootfs: gone:b,size=1G", backup=1)
+    )
+    storages = {name: evolve(storage, content=content) for name, storage in found.storages.items()}
+    assert [vmid for vmid, row in rows(evolve(found, storages=storages)).items() if row.target] == placed
