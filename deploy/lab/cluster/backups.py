@@ -24,6 +24,11 @@ from deploy.lab.cluster.services import cluster_of
 from deploy.lab.cluster.state import ClusterState, Guest, Storage
 from deploy.lab.runtime import true_time
 
+STUB_WITH_IDENTITY = (
+    f"memory: 128\nmeta: rtime=1767571200000,uid={'a' * 20}\n\n[PENDING]\nmeta: uid={'b' * 20}\n"
+)
+"""What the failed restore of a VM leaves on 9.3 (pve-guest-common, GuestIdentity.pm)."""
+
 
 def visible(storage: Storage, node: str) -> dict[str, dict[str, Any]]:
     """The details of the backups that this node sees, by volume ID."""
@@ -168,7 +173,9 @@ def _restore(machine: Machine, vmid: int, backup: str, options: dict[str, str]) 
             file.unlink(missing_ok=True)
             (machine.pve / f"firewall/{vmid}.fw").unlink(missing_ok=True)
         else:
-            file.write_text("memory: 128\n")
+            file.write_text(
+                STUB_WITH_IDENTITY if state.release_of(node).has_guest_identity else "memory: 128\n"
+            )
     raise Refused(f"unable to restore {noun(guest)} {vmid} - extracting '{backup}' failed")
 
 

@@ -4,7 +4,7 @@
 # Without --force, Proxmox VE never frees or overwrites a volume. It needs an unused ID then, so the
 # configuration steps aside. It comes back with the restored volumes in it, or unchanged after a failure.
 # Nothing is printed before the end, because a program that writes to a closed connection dies.
-# `is_placeholder` is in placeholder.sh.
+# `is_placeholder` and `has_drive` are in placeholder.sh.
 
 set -f
 verb="$1" vmid="$2" r="${PROVD_ROOT:-}"
@@ -39,6 +39,7 @@ list_new() {
 note_created() { list_new >>"$work/created" && sync "$work/created"; }
 is_created() { [ -n "$1" ] && grep -qsxF -- "$1" "$work/created"; }
 free_created() { ! is_created "$1" || pvesm free "$1" 9>&-; }
+report_left() { echo "left $1 ${node##*/}" >&3; }
 
 # A new volume that stays can have the name of a lost one, and must not pass for it.
 roll_back() {
@@ -48,7 +49,7 @@ roll_back() {
         for volume in $new; do free_created "$volume"; done
         [ -z "$new" ] || new="$(list_new)" || return
         for volume in $new; do
-            echo "left $volume" >&3
+            report_left "$volume"
             text="$(printf '%s\n' "$text" | sed -E "\|[ =]$volume(,.*)?\$|s/-$vmid-disk-/-$vmid-lost-/")" || return
         done
     fi
@@ -80,7 +81,7 @@ settle() {
 # An older provd kept no list of the new volumes. The lock says that they may be half written.
 settle_unlisted() {
     if [ -e "$conf" ]; then
-        is_placeholder "$conf" && ! grep -qE '^(rootfs|(scsi|sata|ide|virtio)[0-9]+):' "$conf" || return 0
+        ! has_drive "$conf" || return 0
         replace_conf "$(echo "lock: create"; grep -v '^lock:' "$conf.before-restore")" || return
         rm "$conf.before-restore"
     else
@@ -155,7 +156,7 @@ fill() {
     done
     for key in $spare; do
         volume="$(volume_of "$key")"
-        free_created "$volume" || echo "left $volume" >&3
+        free_created "$volume" || report_left "$volume"
         text="$(grep -v "^$key:" "$conf")" && replace_conf "$text" || return
     done
     [ -z "$moves" ] || qm unlock "$vmid" || return

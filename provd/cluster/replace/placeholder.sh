@@ -1,9 +1,11 @@
 # shellcheck shell=sh
-# Whether the file $1 is what a restore writes before it has ended. For a virtual machine, that can be one
-# line without a lock (qemu-server, `restore_vma_archive`).
+# Whether the file $1 is what a restore writes before it has ended. The stub of a virtual machine can lack the
+# lock, and its lines differ between releases. But it has no drive, and each restored guest has one.
 is_placeholder() {
-    [ ! -e "$1" ] || has_line "$1" 'lock: *create|#provd-restore' || ! has_line "$1" '(memory: 128)?' v
+    [ ! -e "$1" ] || has_line "$1" 'lock: *create|#provd-restore' || ! has_drive "$1"
 }
+
+has_drive() { has_line "$1" '(rootfs|(scsi|sata|ide|virtio|efidisk|tpmstate)[0-9]+):.*'; }
 
 # Whether no node below $1 has the configuration $2. A restore only ever renames it, so the owner has deleted it.
 is_deleted() {
@@ -13,7 +15,7 @@ is_deleted() {
 
 # A file that cannot be read ends the shell, because either answer could cost a guest its disks.
 has_line() {
-    grep "-qxE${3:-}" "$2" "$1" && return
+    grep -qxE "$2" "$1" && return
     [ $? -eq 1 ] || [ ! -e "$1" ] || exit 1
     return 1
 }

@@ -161,8 +161,9 @@ async def _verify(
 
 def left_volumes(said: str) -> list[str]:
     return [
-        f"{name} seems to be left from a restore. If you have not made it, run `pvesm free {name}`."
-        for name in map(one_line, re.findall(r"(?m)^left (\S+)$", said))
+        f"{name} on {node} seems to be left from a restore. If you have not made it, run "
+        f"`pvesm free {name}` on {node}. On another node, that name can be the guest's real disk."
+        for name, node in (map(one_line, row) for row in re.findall(r"(?m)^left (\S+) (\S+)$", said))
     ]
 
 

@@ -6,6 +6,7 @@ import pytest
 import trio
 
 from cluster.guest_restore.test_recipe import CONTAINER, opened
+from deploy.lab.cluster.backups import STUB_WITH_IDENTITY
 from fake_root import FakeRoot
 from provd.cluster.replace.remains import read_guests
 from provd.domain.errors import ClusterFailed
@@ -21,6 +22,7 @@ BEGIN = f"""\
 echo 'lock: create' >{CONFIG}; rm {RULES}; touch volumes/{ROOT} volumes/{SPARE}
 """
 END = f"printf 'onboot: 0\\nrootfs: {ROOT},size=9G\\nmp0: {SPARE},mp=/srv\\n' >>{CONFIG}\n"
+STUBS = ["lock: create\n", "memory: 128\n", STUB_WITH_IDENTITY, f"memory: 128\nunused0: {SURVIVOR}\n"]
 PVESM = """\
 case "$1" in
     list) ls volumes | sed -n "/^$2:/p";;
@@ -127,7 +129,7 @@ async def interrupt(node):
     node.program("pvesm", PVESM)
 
 
-@pytest.mark.parametrize("left", ["lock: create\n", "memory: 128\n", None])
+@pytest.mark.parametrize("left", [*STUBS, None])
 async def test_an_interrupted_restore_shows_as_such_and_is_undone(node, left):
     await interrupt(node)
     (node.root / CONFIG).unlink()
@@ -142,7 +144,7 @@ async def test_an_interrupted_restore_shows_as_such_and_is_undone(node, left):
 async def test_a_volume_of_unknown_origin_stays_and_does_not_pass_for_the_lost_one(node):
     await interrupt(node)
     shutil.rmtree(node.root / "var/lib")
-    assert f"`pvesm free {ROOT}`" in (await settle(node.run, 101))[0]
+    assert f"`pvesm free {ROOT}` on pve3" in (await settle(node.run, 101))[0]
     assert (ROOT in volumes(node), node.read(CONFIG)) == (True, CONTAINER.replace(ROOT, "ssd:vm-101-lost-0"))
 
 
@@ -154,7 +156,7 @@ async def test_a_guest_that_its_owner_has_restored_meanwhile_is_left_alone(node)
     assert (ROOT in volumes(node), node.read(CONFIG)) == (True, f"rootfs: {ROOT}\n")
 
 
-@pytest.mark.parametrize("left", ["lock: create\n", "memory: 128\n", None])
+@pytest.mark.parametrize("left", [*STUBS, None])
 async def test_the_configuration_comes_back_after_the_interrupted_restore_of_an_older_provd(node, left):
     (node.root / CONFIG).rename(node.root / f"{CONFIG}.before-restore")
     if left:

@@ -2,6 +2,7 @@
 
 import pytest
 
+from deploy.lab.cluster.backups import STUB_WITH_IDENTITY
 from fake_root import FakeRoot
 from provd.cluster.replace import moves, remains
 
@@ -39,7 +40,9 @@ async def test_a_guest_stays_if_its_node_has_just_returned(node, online, place):
     assert ((await move(node, is_dead=True)).exit_status, node.read(place)) == (online, TEXT)
 
 
-@pytest.mark.parametrize("left", ["lock: create\n", None, "rootfs: pool:subvol-101-disk-1\n"])
+@pytest.mark.parametrize(
+    "left", ["lock: create\n", STUB_WITH_IDENTITY, None, "rootfs: pool:subvol-101-disk-1\n"]
+)
 async def test_a_guest_goes_back_unless_it_was_restored(node, left):
     await move(node, "lxc.mount.entry", home="pve3")
     assert node.read(NEW) == f"lock: create\n{TEXT.replace('lxc.', '#lxc.')}"
