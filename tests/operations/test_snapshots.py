@@ -166,7 +166,7 @@ async def test_a_damaged_addition_costs_only_itself(member, path, is_used):
     await parts.store.write(lambda db: db.execute(largest))
     facts = await parts.replace_starter.reader.collect(member.host.id, ReplaceRequest())
     assert (checks.snapshot(facts).blocks, member.history()[0].damaged) == (not is_used, True)
-    assert not is_used or "damaged (5 MiB): /root/notes" in checks.settings(facts).message
+    assert not is_used or "damaged (/root/notes; 5 MiB)" in checks.settings(facts).message
 
 
 async def test_an_online_member_is_read_once_and_again_after_an_operation(member):

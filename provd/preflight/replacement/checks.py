@@ -27,6 +27,7 @@ from provd.preflight.facts import listed
 from provd.preflight.preflight import PreflightReport, run_checks
 from provd.preflight.replacement import guest_checks, last_node
 from provd.preflight.replacement.facts import ReplacementFacts
+from provd.preflight.replacement.lost_settings import as_sentence
 from provd.preflight.replacement.old_machine import SignsOfLife, votes_to_lower
 from provd.preflight.replacement.places import missing_disks, overwritten_disks
 from provd.profile.restore import network
@@ -256,9 +257,9 @@ def settings(facts: ReplacementFacts) -> Check | None:
     lists = facts.newcomer.restoration.forecast
     if lists is None:
         return None
-    lost, saved = ([str(one) for one in items if not one.is_usual] for items in (lists.lost, lists.saved))
+    lost, saved = ([item for item in items if not item.is_usual] for items in (lists.lost, lists.saved))
     if lost or saved:
-        message = f"This does not come back from the saved settings. {'. '.join([*lost, *saved])}."
+        message = " ".join(as_sentence(item, facts.name) for item in (*lost, *saved))
         advice = ["If the old system disk can still be read, keep it."] if lost else []
         advice += [f"`provd host files {facts.name}` has the saved files."] if saved else []
         return warning("settings", message, advice=" ".join(advice))

@@ -27,6 +27,7 @@ LONGEST_NAME = 1000
 
 NO_ROOM = "for which the archive has no room"
 ONLY_SAVED = "only for download from the saved settings"
+LOST_NAME_SERVERS = "name servers that need a service of the old system"
 
 _TOO_WIDE = re.compile(r"[^/]+|usr/[^/]+|var/lib(/vz)?")
 """The name of such a directory would not tell what is in it."""
@@ -221,7 +222,7 @@ def _files(plan: Plan, release: str, found: Forecast) -> None:
     )
     if obstacles.get(network.RESOLV) == NO_NAME_SERVER:
         servers = (one for one in network.name_servers(old) if network.needs_service(old, one))
-        _add(found.lost, "name servers that need a service of the old system", servers)
+        _add(found.lost, LOST_NAME_SERVERS, servers)
 
     def of_kind(kind: Kind) -> list[str]:
         return sorted(path for path, one in plan.stock.items() if one.kind is kind)
