@@ -2,6 +2,7 @@
 # Moves the configuration of a guest to this node, as HA does when it recovers one.
 # Proxmox VE turns its replication jobs around by itself (pve-guest-common, ReplicationState.pm).
 # The arguments after the named ones are the keys whose lines become comments, except the `portable` mounts.
+# A drive with a CD image stays, but empty.
 
 directory="$1" vmid="$2" source="$3" checksum="$4" dead="$5" lock="$6" copy="$7" portable="$8"
 shift 8
@@ -35,7 +36,10 @@ portable="$portable" awk -F '[ \t]*[:=]' -v keys=" $* " -v lock="$lock" '
     !past && $1 == "lock" && lock != "keep" { next }
     { value = $0; sub(/^[^:=]*[:=][ \t]*/, "", value); sub(/[ \t\r]+$/, "", value) }
     $1 == "lxc.mount.entry" && index("\n" ENVIRON["portable"] "\n", "\n" value "\n") { print; next }
-    !past && $1 != "" && index(keys, " " $1 " ") { printf "#" }
+    !past && $1 != "" && index(keys, " " $1 " ") && value != "none,media=cdrom" {
+        if (value ~ /:iso\// && value ~ /(^|,)media=cdrom/) print $1 ": none,media=cdrom"
+        printf "#"
+    }
     { print }' "$saved" >"$old.provd-new" && mv -f "$old.provd-new" "$old" || exit
 move && exit
 [ ! -e "$old" ] || cat "$saved" >"$old"

@@ -102,7 +102,8 @@ class GuestConfig:
         )
 
     def without(self, keys: Collection[str]) -> Self:
-        kept = self.portable_mounts
+        """Return it without these keys. Portable mounts and empty CD drives stay."""
+        kept = [*self.portable_mounts, *((key, "none,media=cdrom") for key in keys)]
         settings = dict(line for line in self.settings.items() if line[0] not in keys or line in kept)
         raw = tuple(line for line in self.raw if line[0] not in keys or line in kept)
         return evolve(self, settings=settings, raw=raw)

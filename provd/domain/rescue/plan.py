@@ -74,6 +74,8 @@ class Loss:
     """Of its configuration, like `mp0` or `usb0`."""
     reason: str
     """A clause like `pve1 lacks the bridge vmbr1`."""
+    needs_consent: bool = True
+    """False for a CD image from which the guest does not boot."""
 
 
 @frozen
@@ -116,6 +118,10 @@ class PlannedGuest:
     def stays_behind(self) -> bool:
         """Although the owner has not left it out."""
         return self.verdict in (Verdict.NEEDS_CONSENT, Verdict.CANNOT_COME)
+
+    @property
+    def has_real_loss(self) -> bool:
+        return any(loss.needs_consent for loss in self.losses)
 
     @property
     def why_it_stays(self) -> str:

@@ -7,7 +7,8 @@ from attrs import evolve, frozen
 from provd.domain.checks import Check, impossible, warning
 from provd.domain.cluster import placement
 from provd.domain.cluster.cluster import Cluster, Guest
-from provd.domain.cluster.migration import Migration, Needs
+from provd.domain.cluster.fates import GuestRemains
+from provd.domain.cluster.migration import Affinity, Migration, Needs
 from provd.domain.cluster.placement import Placement, Way
 from provd.domain.cluster.servers import Proof, Role
 from provd.domain.errors import Invalid
@@ -214,11 +215,21 @@ def _candidate(
 
 
 def _place(facts: RescueFacts, candidates: Mapping[int, _Candidate]) -> Sequence[Placement]:
-    each = [_migration(one) for one in candidates.values()]
+    rules = facts.offers.members.services
+    each = [_migration(candidate, rules.get(vmid, Affinity())) for vmid, candidate in candidates.items()]
     return placement.plan(evolve(facts.offers.members, each=each), facts.survivors)
 
 
-def _migration(one: _Candidate) -> Migration:
+def _passed_over_by_ha(guest: GuestRemains, nodes: Collection[str], rules: Affinity) -> dict[str, str]:
+    """Return why HA would not recover it on some nodes. It follows priorities, not free memory."""
+    if not (guest.is_whole and guest.is_in_hands_of_ha) or guest.has_moved:
+        return {}
+    highest = max(map(rules.priority, nodes), default=0)
+    preferred = [node for node in nodes if rules.priority(node) == highest]
+    return {node: f"its HA rule prefers {listed(preferred)}" for node in nodes if node not in preferred}
+
+
+def _migration(one: _Candidate, rules: Affinity) -> Migration:
     guest, status = one.stranded.guest, "running" if one.starts else "stopped"
     options = {node: it for node, it in one.options.items() if node not in one.refused}
     roles = [list(Role).index(it.role) + len(Role) * (it.proof is Proof.NAME) for it in guest.serves]
@@ -229,7 +240,7 @@ def _migration(one: _Candidate) -> Migration:
     return Migration(
         guest=Guest(vmid=guest.vmid, kind=guest.kind, node=guest.node, name=guest.name, status=status),
         nodes=frozenset(options),
-        refused=one.refused,
+        refused={**one.refused, **_passed_over_by_ha(guest, options, rules)},
         needs=Needs(memory=memory),
         obstacle=obstacle,
         overcommits=one.overcommits,
@@ -243,7 +254,7 @@ def _migration(one: _Candidate) -> Migration:
             guest.vmid if one.overcommits else 0,  # These come last, in an order that a confirmation keeps.
             all(it.needs_consent for it in options.values()),
         ),
-        drawbacks={node: it.drawbacks for node, it in options.items()},
+        drawbacks={node: (*option.drawbacks, -rules.priority(node)) for node, option in options.items()},
         restored={node: it.volumes for node, it in options.items()},
     )
 

@@ -3,13 +3,16 @@
 import re
 from collections.abc import Iterator
 from functools import lru_cache
+from itertools import takewhile
 
 from attrs import evolve
 
+from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.status.guest_config import GuestConfig, is_true
 from provd.domain.cluster.migration import Capacity, Needs
 from provd.domain.rescue.plan import Loss
 from provd.preflight.rescue.facts import RescueFacts
+from provd.preflight.rescue.sources import boot_disk
 
 _PORT = re.compile(r"(usb|hostpci|serial|parallel)\d+")
 _NAMES_ONE_DEVICE = re.compile(r"/dev/\w+/by-id/")
@@ -79,9 +82,21 @@ def _drives(facts: RescueFacts, line: GuestConfig, node: str) -> Iterator[str]:
             yield f"{one.name} is a drive or file of {facts.node}"
         elif ":iso/" in one.name:
             if (node, one.name) not in facts.present:
-                yield f"{node} cannot read the CD image {one.name}"
+                yield f"{node} cannot read the CD image {one.name}, so that drive is empty"
         elif not facts.is_active(node, one.storage):
             yield f"{node} lacks the storage {one.storage} of its cloud-init drive"
+
+
+def idle_images(guest: StoredGuest) -> set[str]:
+    """Return the keys of the drives with a CD image, unless the guest tries that before its boot disk."""
+    if not (disk := boot_disk(guest)):
+        return set()
+    drives = {volume.key for volume in guest.config.volumes() if volume.is_cdrom and ":iso/" in volume.name}
+    boot = guest.config.options("boot", "legacy")
+    if "order" in boot:
+        return drives.difference(takewhile(lambda key: key != disk, boot["order"].split(";")))
+    # In the old notation, `c` is the disk, and `d` each CD drive.
+    return set() if "d" in boot.get("legacy", "").partition("c")[0] else drives
 
 
 def why_too_weak(facts: RescueFacts, config: GuestConfig, node: str, has: Capacity) -> str:

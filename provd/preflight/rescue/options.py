@@ -87,12 +87,13 @@ def _option(
         devices = [it for it in devices if it.key not in drives]
     for loss in (*data, *devices):
         reasons.setdefault(loss.key, []).append(one_line(loss.reason))
-    unaccepted = reasons.keys() - choice.without
+    ejected = fittings.idle_images(one.stored) if reasons else set()
+    unaccepted = reasons.keys() - choice.without - ejected
     age = (facts.at - copy.at).total_seconds() if copy.at is not None else 0
     restored = sorted((it for it in one.stored.disks if it.key in copy.restored), key=lambda it: -it.size)
     return Option(
         copy=copy,
-        losses=tuple(Loss(key, ", and ".join(each)) for key, each in reasons.items()),
+        losses=tuple(Loss(key, ", and ".join(each), key not in ejected) for key, each in reasons.items()),
         needs_consent=bool(unaccepted),
         volumes=[_new_volume(facts, one, it, choice, node) for it in restored],
         drawbacks=(sum(it.key in unaccepted for it in data), max(age, 0), len(unaccepted), len(reasons)),

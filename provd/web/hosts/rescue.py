@@ -130,7 +130,7 @@ def _conclusion(plan: RescuePlan) -> str:
         return f"The rescue is blocked ({', '.join(blocking)})."
     coming = plan.accepted()
     stuck = [guest_label(one.vmid, one.name) for one in plan.guests if one.verdict is Verdict.CANNOT_COME]
-    partly = sum(bool(one.without) for one in coming)
+    partly = sum(guest.has_real_loss for guest in plan.guests)
     losses = f", {partly} of them with losses" if partly else ""
     sentences = [
         "provd gives the cluster its quorum back." if plan.lowers_votes else "",

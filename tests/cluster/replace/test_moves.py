@@ -76,3 +76,11 @@ async def test_a_restore_on_a_third_node_is_not_taken_back(node, suffix):
     before = node.files("usr", "run", "var")
     done = await node.run(moves.take_back_command(found))
     assert (done.exit_status, node.files("usr", "run", "var")) == (1, before)
+
+
+@pytest.mark.parametrize("image", ["local:iso/a.iso", "none"])
+async def test_a_dropped_cd_image_leaves_an_empty_drive(node, image):
+    node.put(OLD, f"ide2: {image},media=cdrom\n")
+    await move(node, "ide2")
+    [moved] = await remains.read_guests(node.run, "pve2")
+    assert moved.config.without(["ide2"]).settings == {"ide2": "none,media=cdrom"}

@@ -14,7 +14,7 @@ from provd.cluster.replace.remains import StorageDefinition, StoredGuest
 from provd.cluster.status.guest_config import GuestConfig
 from provd.domain.cluster.fates import Backup, GuestRemains, Place, Replica, VolumeFate, fate_of
 from provd.domain.cluster.guest_tasks import GuestTask, finding_of
-from provd.domain.cluster.migration import Capacity, Migrations, Processor
+from provd.domain.cluster.migration import Affinity, Capacity, Migrations, Processor
 from provd.domain.cluster.servers import Candidate, Role, Servers, Service
 from provd.domain.errors import Invalid
 from provd.domain.rescue.plan import GuestChoice, RescueRequest
@@ -133,7 +133,8 @@ def test_a_backup_stands_in_for_a_replica_unless_the_replica_was_confirmed():
         "hostpci0: mapping=stick",
         "serial0: /dev/ttyS0",
         "net1: virtio=BC:24:11:00:00:01,bridge=vmbr7",
-        "ide2: local:iso/a.iso,media=cdrom",
+        "ide2: local:iso/a.iso,media=cdrom\tboot: order=ide2;scsi0",
+        "ide2: local:iso/a.iso,media=cdrom\tboot: dc",
         "ide2: cdrom,media=cdrom",
         "hookscript: local:snippets/a",
         "virtiofs0: photos",
@@ -367,3 +368,23 @@ def test_any_plan_fits_and_its_confirmation_does_what_was_shown(seed):
         for it in confirmed.guests
         if not it.stays_behind
     }
+
+
+@pytest.mark.parametrize("boot", ["", "boot: order=scsi0;ide2;net0", "boot: cdn"])
+def test_an_idle_cd_image_is_ejected_without_consent(boot):
+    plan = decide(facts(guest(100, ON_NAS, "ide2: local:iso/a.iso,media=cdrom", boot)), RescueRequest())
+    assert ([order.without for order in plan.orders().guests], plan.guests[0].has_real_loss) == (
+        [("ide2",)],
+        False,
+    )
+
+
+@pytest.mark.parametrize("rules", [Affinity(priorities={"pve3": 2, "pve2": 1}), Affinity(avoided={"pve1"})])
+@pytest.mark.parametrize(
+    ("disk", "memory", "target"),
+    [(ON_NAS, 2, "pve2"), (ON_NAS, 0, ""), (LOCAL, 2, "pve2"), (LOCAL, 0, "pve1")],
+)
+def test_an_ha_guest_goes_to_the_next_node_of_its_rule(rules, disk, memory, target):
+    found = facts(guest(100, disk, backup=9, ha_state="started"), memory=(64, memory))
+    offers = evolve(found.offers, members=evolve(found.offers.members, services={100: rules}))
+    assert rows(evolve(found, offers=offers))[100].target == target
