@@ -50,6 +50,10 @@ def follow(state: ClusterState, nodes: Path) -> None:
             if node != guest.node:
                 ha.move_guest(state, guest.vmid, node)
             break
+        else:  # A restore puts the file aside, perhaps before any change has recorded its move.
+            for node in state.nodes:
+                if node != guest.node and (nodes / f"{path_of(guest, node)}.restoring").exists():
+                    ha.move_guest(state, guest.vmid, node)
 
 
 def _parse(guest: Guest, text: str) -> None:

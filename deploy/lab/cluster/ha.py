@@ -99,7 +99,9 @@ def move_guest(state: ClusterState, vmid: int, target: str, *, migrated_at: floa
         if guest.vmid == vmid and guest.node != target and migrated_at is not None:
             transfers.migrate(state, guest, target, migrated_at)
         elif guest.vmid == vmid and guest.status == "running" and guest.node != target:
-            state.left_running += [vmid] * _is_online(state, guest.node)
+            state.left_running += [vmid] * state.is_powered(guest.node)
+            if guest.node in state.faults.cut_off:
+                guest.status = "stopped"  # Its process stays behind.
     for job in state.replication:
         if job.guest == vmid:
             job.has_state = job.has_state and (migrated_at is not None or job.source == target)

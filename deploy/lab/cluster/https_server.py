@@ -124,7 +124,7 @@ class Server:
             return False
         state = self._cluster.glance()
         node = state.nodes.get(self._node)
-        if self._node in state.faults.peer_down:
+        if self._node in (*state.faults.peer_down, *state.faults.cut_off):
             return True
         return node is None and self._root is None
 

@@ -3,6 +3,7 @@
 The machine's file has its running services, the cluster's file its online nodes. Both are changed here.
 """
 
+import json
 import math
 import os
 import re
@@ -59,6 +60,11 @@ def boot(machine: Machine) -> None:
 def halt(machine: Machine) -> None:
     """The machine is off. The other members notice it, and its own state stays."""
     stop_corosync(machine)
+    if (own := machine.read()).joined:
+        with cluster_of(machine).edit() as state:
+            state.faults.cut_off = [name for name in state.faults.cut_off if name != own.hostname]
+            if node := entry_of(machine, state):
+                node.powered = False
 
 
 # --- unit by unit ---------------------------------------------------------------------------------------
@@ -122,6 +128,8 @@ def meet_members(machine: Machine) -> bool:
         return True
     with cluster.edit() as state:
         node = state.nodes.get(own.hostname)
+        if own.hostname in state.faults.cut_off:
+            return True
         is_newcomer = node is not None and node.root is None
         if is_newcomer and (state.faults.udp_blocked or not reaches_members(machine, state)):
             return True
@@ -138,7 +146,7 @@ def meet_members(machine: Machine) -> bool:
             with machine.edit() as changed:
                 changed.joined = True
         if node.root == str(machine.root):
-            node.online = node.seen = True
+            node.online = node.seen = node.powered = True
             state.expected_votes = max(state.expected_votes, state.online_votes)
     if entry_of(machine, cluster.read()) is not None and own.pve_cluster and not machine.sees_cluster:
         machine.mount_cluster(cluster.pve)
@@ -158,10 +166,20 @@ def stop_corosync(machine: Machine) -> None:
     if not ran:
         return
     with cluster_of(machine).edit() as state:
-        if node := entry_of(machine, state):
-            node.online, node.extra_votes = False, 0
-            if not any(one.online for one in state.nodes.values()):
-                state.expected_votes = state.configured_votes  # Lowered votes are only in memory.
+        go_offline(machine, state)
+
+
+def go_offline(machine: Machine, state: ClusterState) -> None:
+    """Take the node's votes away. Its `lrm_status` keeps this time, because HA writes it every 5 s."""
+    if (node := entry_of(machine, state)) is None:
+        return
+    status = cluster_of(machine).pve / "nodes" / machine.read().hostname / "lrm_status"
+    if node.online and state.quorate and status.exists():
+        stamped = json.loads(status.read_bytes()) | {"timestamp": int(true_time())}
+        replace_file(status, json.dumps(stamped, separators=(",", ":")).encode())
+    node.online, node.extra_votes = False, 0
+    if not any(other.online for other in state.nodes.values()):
+        state.expected_votes = state.configured_votes  # Lowered votes are only in memory.
 
 
 def start_pve_cluster(machine: Machine) -> None:
@@ -253,6 +271,7 @@ def create_cluster(machine: Machine, name: str, links: dict[str, str], nodeid: i
             links=links,
             online=True,
             seen=True,
+            powered=True,
             root=str(machine.root),
             root_password=own.root_password,
         )

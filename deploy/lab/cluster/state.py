@@ -17,6 +17,7 @@ class Faults:
     udp_blocked: bool = False  # the corosync of a new node cannot reach the others
     corosync_fails: bool = False  # the corosync of a new node does not start
     peer_down: list[str] = Factory(list)  # members whose API refuses connections
+    cut_off: list[str] = Factory(list)  # nodes that run without a network: see `machine.outage`
     broken_paths: list[str] = Factory(list)  # the API answers them with an error
     peer_other_cert: list[str] = Factory(list)  # members with another certificate (pveproxy-ssl.pem, ACME)
     clock_ahead: float = 0.0  # seconds by which the members' clocks differ from this machine's
@@ -58,6 +59,7 @@ class ClusterNode:
     votes: int = 1
     extra_votes: int = 0  # from `corosync-quorumtool -v`
     online: bool = False
+    powered: bool = False  # it has been online since its last boot, and still runs
     seen: bool = False  # pmxcfs knows its address
     root: str | None = None  # the machine's directory, after it has joined
     root_password: str = ""
@@ -288,6 +290,10 @@ class ClusterState:
         if self.name is None:
             return True
         return not self.faults.peer_no_quorum and self.online_votes >= self.quorum
+
+    def is_powered(self, name: str) -> bool:
+        """Whether the node can run guests, with or without contact to the others."""
+        return name in self.nodes and (self.nodes[name].online or self.nodes[name].powered)
 
     def stop_corosync(self, name: str) -> None:
         """The node loses its quorum, but its pmxcfs keeps listing the nodes that were online."""
