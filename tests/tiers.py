@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-FOLDERS = ("browser", "compat", "endtoend", "firmware", "live_system", "nodes", "service", "year")
+FOLDERS = ("browser", "cases", "compat", "endtoend", "firmware", "live_system", "nodes", "service", "year")
 FILES = (
     "cluster/join/test_join.py",
     "cluster/leave/test_leave.py",

@@ -13,7 +13,7 @@ import pytest
 from deploy.lab.runtime import SIMULATOR
 from simulator.simulation import SEED, Simulation
 
-SCENARIOS = ("compat", "endtoend", "homelabs", "year")
+SCENARIOS = ("cases", "compat", "endtoend", "homelabs", "year")
 """Each async test in these folders is a scenario, unless it has the mark `real`."""
 _SIMULATION = pytest.StashKey()
 

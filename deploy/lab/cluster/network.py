@@ -17,6 +17,9 @@ from deploy.lab.runtime import SIMULATOR
 
 Interfaces = Mapping[str, Mapping[str, str]]
 
+ROUTED_SUBNET = "127.77.113."
+"""A machine reaches these addresses through its gateway."""
+
 
 def ifreload(machine: Machine, words: list[str]) -> int:
     """Like ifupdown2, it skips interfaces that do not exist. SSH hangs while the machine is cut off."""
@@ -60,13 +63,17 @@ def create_interfaces(machine: Machine) -> None:
 
 
 def ip(machine: Machine, words: list[str]) -> int:
-    """`ip link show dev NAME`, `ip link set dev NAME name NEW`, `ip neighbour` and `ip -o address`."""
+    """`ip link show dev NAME`, `ip link set`, `ip route get`, `ip neighbour` and `ip -o address`."""
     match words:
         case ["link", "set", "dev", name, "name", new]:
             _directory(machine, name).rename(_directory(machine, new))
             return 0
         case ["link", "set" | "property", *_]:
             return 0
+        case ["route", "get", address] if address.startswith(ROUTED_SUBNET):
+            gateways = re.findall(r"gateway (\S+)", machine.path("/etc/network/interfaces").read_text())
+            sys.stdout.writelines(f"{address} via {gateway} dev vmbr0\n" for gateway in gateways[:1])
+            return 0 if gateways else 2
         case ["neighbour"]:
             with suppress(FileNotFoundError):  # A machine need not have a cluster.
                 state = ClusterState.load(read_document(Path(machine.read().cluster_dir, "cluster.json")))

@@ -27,6 +27,10 @@ shares() {{ awk '$1 !~ /^#/ && $3 ~ /^(nfs|cifs)/ {{ print $2, $1, $3, "rw" }}' 
 mounts() {{
     echo / /dev/mapper/pve-root ext4 rw
     for pool in $("$r/usr/local/bin/zpool" list -H -o name); do echo "/$pool $pool zfs rw"; done
+    [ ! -e "$r/etc/fstab" ] || while read -r source target rest; do
+        case "$source" in UUID=*) grep -qsxF "${{source#*=}}" "$r"/../disks/*/name;; *) false;; esac &&
+            echo "$target /dev/disk/by-uuid/${{source#*=}} ext4 rw"
+    done <"$r/etc/fstab"
     {{
         shares
         awk '/^[a-z]+:/ {{ type = $1; id = $2 }}

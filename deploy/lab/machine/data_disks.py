@@ -1,4 +1,4 @@
-"""Data disks, in addition to the disk of the system: a ZFS pool, a volume group or a Ceph OSD on each.
+"""Data disks, beside the system disk: a ZFS pool, a volume group, a file system or a Ceph OSD on each.
 
 A disk is a directory outside of the machine's root directory, so it outlives an installation on another disk.
 It has the files `kind`, `name`, `data`, and for a pool `host` and `machine`, which used it last.
@@ -14,6 +14,8 @@ from deploy.lab.machine.machine import Machine
 class Kind(StrEnum):
     ZFS = "zfs_member"
     LVM = "LVM2_member"
+    EXT4 = "ext4"
+    """Its name is its UUID. It is mounted wherever /etc/fstab names that."""
     OSD = "osd"
     """Its volume group has a name like `ceph-4`."""
 
@@ -25,6 +27,8 @@ def write_data(machine: Machine, disk: str, kind: Kind, name: str) -> bytes:
     (directory / "kind").write_text(kind)
     (directory / "name").write_text(name)
     (directory / "data").write_bytes(data)
+    if kind is Kind.EXT4:
+        (directory / "files").mkdir()
     if kind is Kind.ZFS:
         (directory / "host").write_text("elsewhere")
         (directory / "machine").write_text("another")

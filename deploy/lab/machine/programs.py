@@ -110,7 +110,7 @@ case "$*" in "list "*"snapshot "* | "rename "*@*) exec "$PROVD_ROOT/usr/local/bi
 case "$*" in "get "*encryption*) printf 'encryption\\toff\\n';; esac
 """
 _VGS = """\
-cd "$PROVD_ROOT/../disks" 2>/dev/null && for disk in $(grep -lsv zfs_member */kind | cut -d / -f 1); do
+cd "$PROVD_ROOT/../disks" 2>/dev/null && for disk in $(grep -lsE "LVM2|osd" */kind | cut -d / -f 1); do
     case "${0##*/}" in pvs) printf '  /dev/%s' "$(cd "$PROVD_ROOT/run/slots" && grep -lx "$disk" *)";; esac
     echo "  $(cat "$disk/name")"
 done
