@@ -14,6 +14,7 @@ import sys
 from collections.abc import AsyncIterator, Awaitable, Callable, Iterator, Mapping
 from contextlib import ExitStack, asynccontextmanager, closing, contextmanager, suppress
 from functools import cache, partial
+from math import inf
 from pathlib import Path
 from subprocess import DEVNULL
 from tempfile import TemporaryDirectory
@@ -34,9 +35,10 @@ from deploy.lab.installer_image import installer_iso
 from deploy.lab.machine.existing_member import make_existing_member
 from deploy.lab.machine.machine import Machine, Phase
 from deploy.lab.machine.member import Member
-from deploy.lab.runtime import SIMULATOR
+from deploy.lab.runtime import SIMULATOR, true_time
 from endtoend.forked import ForkedProcess, start_provd
 from endtoend.live_image import import_live_image
+from invariants.judge import Judge
 from known_warnings import STRICT
 from provd.domain.activity import Event
 from provd.domain.lifecycle import State
@@ -141,6 +143,8 @@ class World:
     """Like the function of `patch_daemons`, for the daemons of this world."""
     patience: float = TIMEOUT
     """The time limit of `when`. A test raises it to wait for one of provd's own."""
+    judge: Judge = field(init=False)
+    """Of the five invariants. It sees nothing on real sockets."""
     _hold: tuple[int, State] | None = None
     """The ID of a host, and the state in which it stays."""
     _booted_early: Machine | None = None
@@ -149,6 +153,18 @@ class World:
 
     def __attrs_post_init__(self) -> None:
         self.proxy.guard = self._hold_requests
+        self.judge = Judge(self.cluster, self.database, self._is_serving)
+
+    def _is_serving(self) -> bool:
+        daemon = self.daemon
+        return isinstance(daemon, SimulatedDaemon) and daemon.parts is not None and not daemon.is_killed
+
+    async def verdict(self) -> list[str]:
+        """Return the violations of the invariants. A quorum that provd has taken first gets its time."""
+        if self.judge.quorum.deadline < inf:
+            await trio.sleep(max(0, self.judge.quorum.deadline - true_time()) + 1)
+        self.judge.check()
+        return self.judge.verdict()
 
     # --- the daemon ---
 
@@ -551,11 +567,17 @@ async def open_world(
         # Otherwise a test would get snapshots or not, depending on how long it takes.
         world.configure(lambda document: document["proxmox"].update(snapshots=False))
         await world.more_members(members)
+        if simulation := SIMULATOR.get():
+            simulation.observers[cluster.directory] = world.judge
         try:
             yield world
+            if simulation and (violations := await world.verdict()):
+                raise AssertionError("\n".join(violations))
         finally:
-            if simulation := SIMULATOR.get():
+            if simulation:
                 simulation.note_waits()
+                del simulation.observers[cluster.directory]
+                print(*world.judge.verdict(), sep="\n")
             for machine in world.machines:
                 machine.power_off()
             if world.daemon is not None and world.daemon.poll() is None:

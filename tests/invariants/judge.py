@@ -1,0 +1,74 @@
+"""Checks the five invariants after each command, from the state of the lab. It imports nothing of provd.
+
+A change has a cause if a program on a node, its API, HA or an installer has made it. Without a cause, the
+test has changed the lab itself: a disk has died, or a guest has written. That is never a violation.
+"""
+
+import sqlite3
+from collections import Counter
+from contextlib import closing, contextmanager
+
+from deploy.lab.runtime import true_time
+from invariants.data import DataRule
+from invariants.disks import DiskRule
+from invariants.quorum import QuorumRule
+from invariants.temporary_changes import UndoRule
+
+
+class Judge:
+    def __init__(self, cluster, database, is_provd_running):
+        self.cluster, self._database, self._is_provd_running = cluster, database, is_provd_running
+        self.data, self.quorum = DataRule(), QuorumRule()
+        self.disks, self._undo = DiskRule(self._rows), UndoRule(self._rows)
+        self.violations = {}
+        """The cause of each. A violation begins with the name of its invariant, such as `I1`."""
+        self._commands = []
+
+    @contextmanager
+    def during(self, command):
+        """provd's SSH command runs in this block."""
+        self._commands.append(command)
+        try:
+            yield
+        finally:
+            self.check()
+            self._commands.remove(command)
+
+    def check(self):
+        """Look at the lab, and at what provd lists as unfinished."""
+        if self.cluster.document.exists():
+            self.before_edit(self.cluster.read())
+            self._note(self._doubled_configurations(), "a script")
+            if self._is_provd_running():
+                self._note(self._undo.unlisted(), "no operation runs")
+
+    def before_edit(self, state):
+        """Scripts edit and move the files of guests, and HA migrates them, without a program of the lab."""
+        self.after_edit(state, "a script or HA")
+
+    def after_edit(self, state, cause):
+        self._note(self.data.losses(state, cause), cause)
+        self._note(
+            (f"I2: guest {vmid} was taken from a node that runs it" for vmid in state.left_running), cause
+        )
+        self._note(self.quorum.losses(state, cause, true_time()), cause)
+        self._undo.follow(state, is_by_provd=bool(cause and self._commands))
+
+    def before_erasure(self, machine, disk):
+        self._note(self.disks.objections(machine, disk), "the installer or the live system")
+
+    def verdict(self):
+        return [f"{violation} ({cause})" for violation, cause in self.violations.items()]
+
+    def _doubled_configurations(self):
+        files = Counter(file.stem for file in self.cluster.pve.glob("nodes/*/*/[0-9]*.conf"))
+        return [f"I2: {count} nodes can start guest {vmid}" for vmid, count in files.items() if count > 1]
+
+    def _note(self, violations, cause):
+        for violation in violations:
+            if violation not in self.violations:
+                self.violations[violation] = cause
+
+    def _rows(self, query, *values):
+        with closing(sqlite3.connect(f"file:{self._database}?mode=ro", uri=True)) as db:
+            return db.execute(query, values).fetchall()

@@ -1,0 +1,72 @@
+"""I5: each temporary change is undone, or listed as unfinished."""
+
+import re
+from collections import Counter
+
+_LISTED = """
+    SELECT step || ' ' || message || ' ' || failure FROM leftovers
+    UNION ALL SELECT 'guest task ' || vmid FROM guest_tasks
+    UNION ALL SELECT 'return of ' || vmid || ' ' || json_extract(record, '$.owed') FROM rescued_guests
+"""
+_DISMISSED = "SELECT count(*) FROM activity WHERE message LIKE '% dismissed an unfinished step%'"
+
+
+class UndoRule:
+    def __init__(self, rows):
+        self._rows, self._settings, self._present, self._dismissed = rows, {}, {}, 0
+        self._originals = {}
+        """The owner's value of each setting that provd has changed."""
+
+    def follow(self, state, *, is_by_provd):
+        settings = dict(_settings(state))
+        for setting, value in settings.items():
+            before = self._settings.get(setting, value)
+            if value != before and not is_by_provd:
+                self._originals.pop(setting, None)
+            elif value != before and self._originals.setdefault(setting, before) == value:
+                del self._originals[setting]
+        # During a restore, a guest lacks its lines for a while.
+        self._settings, self._present = self._settings | settings, settings
+
+    def unlisted(self):
+        changed = [
+            setting
+            for setting, original in self._originals.items()
+            if setting in self._present and _needs_undo(original, self._present[setting])
+        ]
+        if not changed or self._rows("SELECT 1 FROM operations WHERE outcome IS NULL"):
+            return
+        listed = "\n".join(text for (text,) in self._rows(_LISTED))
+        earlier, [(self._dismissed,)] = self._dismissed, self._rows(_DISMISSED)
+        for setting in changed:
+            name, pattern = setting
+            if not re.search(pattern, listed):
+                original = self._originals.pop(setting)
+                if self._dismissed == earlier:
+                    yield f"I5: {name} was {original!r} and is {self._settings[setting]!r}"
+
+
+def _needs_undo(original, value):
+    """A number or truth value only needs it if it is lower: provd may enable what it finds disabled."""
+    return isinstance(value, str) or value < original
+
+
+def _settings(state):
+    """Yield the name of each setting with the pattern of an unfinished step that lists it, and its value."""
+    yield ("HA's fencing", "arm_ha"), not state.ha_disarmed
+    for node in state.nodes:
+        yield (f"HA's use of {node}", "end_maintenance"), node not in state.ha_maintenance
+        yield (f"Ceph's rebalancing for {node}", "end_noout"), node not in state.ceph_noout
+    for service in state.ha_resources:
+        pattern = rf"{service.sid}\b|guest task {service.sid.partition(':')[2]}\b"
+        yield (f"HA's care for {service.sid}", pattern), service.state not in ("ignored", "disabled")
+    jobs = Counter(job.guest for job in state.replication if not job.disable)
+    for guest in state.guests:
+        pattern = rf"replication_{guest.vmid}\b|\b{guest.vmid}-\d"
+        yield (f"the number of enabled replication jobs of {guest.vmid}", pattern), jobs[guest.vmid]
+        for key, line in guest.config.items():
+            if re.fullmatch(r"(mp|scsi|virtio|sata|ide)\d+", key):
+                for option, default in (("backup", "0" if guest.type == "lxc" else "1"), ("shared", "0")):
+                    value = re.search(rf",{option}=(\w+)", line)
+                    pattern = rf"\b{guest.vmid}\b.*\b{option}=|bring_back_guests.*\b{guest.vmid}\b"
+                    yield (f"`{option}` in {key} of {guest.vmid}", pattern), value[1] if value else default
