@@ -70,6 +70,8 @@ from provd.operations.machines.wipe_reports import WipeReports
 from provd.operations.mark_ready import ReadyMarker
 from provd.operations.move import MoveStarter
 from provd.operations.network_start import NetworkStart
+from provd.operations.old_volumes.guard import ReplicationGuard
+from provd.operations.old_volumes.watch import OldVolumeWatch
 from provd.operations.onboarding.add_machine import MachineAdder
 from provd.operations.onboarding.add_system import SystemAdder
 from provd.operations.onboarding.connect_cluster import ClusterConnector
@@ -221,6 +223,9 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
             fleet=fleet, network_start=network_start, deadlines=deadlines, installer_access=installer_access
         )
         selftest_machines = SelftestMachines(fleet, admin, connection)
+        replication = ReplicationGuard(fleet, admin)
+        for assignment in OldVolumeWatch(replication).assignments:
+            fleet.duties.add(assignment)
         sequencer = Sequencer(
             Services(
                 config=config,
@@ -241,6 +246,7 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 old_machines=old_machines,
                 rescue_reader=rescue_reader,
                 own_token=own_token,
+                replication=replication,
                 gate=gate,
                 last_check=LastCheck(preflight),
                 member_checks=member_checks,

@@ -211,11 +211,6 @@ class Gate:
             raise ClusterFailed(conditions.explained(set_aside.overwritten_by_ha(found)))
         await self._require_no_failback(context, here, started)
 
-    async def require_safe_join(self, context: OperationContext) -> None:
-        """HA uses a node as soon as it joins. Only for provd's own records. Raises `ClusterFailed`."""
-        if context.fleet.store.read(leftovers.guests_set_aside):
-            await self.require_safe_return(context)
-
     async def require_safe_start(self, context: OperationContext, vmid: int, node: str) -> None:
         """Before HA starts this guest on `node`. A dead node may return. Raises `ClusterFailed`."""
         await self._require_no_failback(context, await self._copies(context, avoid=""), {vmid: node})

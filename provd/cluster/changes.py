@@ -32,6 +32,7 @@ from provd.cluster.status.survey import (
     read_ha_maintenance,
     read_ha_rules,
     read_ha_services,
+    read_jobs_without_run,
     read_replication,
 )
 from provd.cluster.status.versions import read_versions
@@ -43,6 +44,7 @@ from provd.domain.cluster.servers import Servers
 from provd.domain.cluster.versions import Versions
 from provd.domain.errors import ClusterFailed, HostKeyMismatch, SshFailed
 from provd.domain.hosts import IPAddress
+from provd.domain.rescue.replication import PausedReplication
 from provd.domain.text.secrets import Secret
 from provd.domain.text.untrusted_json import one_line
 from provd.store.cluster.members import RememberedMember
@@ -88,6 +90,10 @@ class ClusterAdmin:
     @property
     def servers(self) -> Servers:
         return self._connection.servers
+
+    @property
+    def paused_replication(self) -> Mapping[int, PausedReplication]:
+        return self._connection.paused_replication
 
     @property
     def has_cluster(self) -> bool:
@@ -174,6 +180,9 @@ class ClusterAdmin:
     async def replication_jobs(self, password: Secret | None, *, avoid: str) -> Sequence[ReplicationJob]:
         member, permissions = await self._reader(password, avoid), SharedAnswers()
         return await read_replication(member, await read_guests(member, permissions), permissions)
+
+    async def jobs_without_run(self, node: str) -> frozenset[str]:
+        return await read_jobs_without_run(await self._reader(None), node)
 
     async def affinities(self, password: Secret | None) -> Mapping[int, Affinity]:
         return await read_affinities(await self._reader(password))

@@ -35,9 +35,10 @@ from provd.domain.cluster.cluster import Guest, Survey
 from provd.domain.cluster.servers import Servers
 from provd.domain.errors import ClusterFailed, Invalid
 from provd.domain.hosts import CLOCK_TOLERANCE, CLOCK_WRONG
+from provd.domain.rescue.replication import PausedReplication
 from provd.domain.text.secrets import Secret
 from provd.domain.text.wording import duration
-from provd.store.cluster import known_guests, servers
+from provd.store.cluster import known_guests, paused_replication, servers
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Store, now
 from provd.store.host_changes import Fleet
@@ -230,6 +231,10 @@ class ClusterConnection:
     @property
     def servers(self) -> Servers:
         return self._store.read_cached(servers.get)
+
+    @property
+    def paused_replication(self) -> Mapping[int, PausedReplication]:
+        return self._store.read_cached(paused_replication.by_guest)
 
     async def _remember_guests(self, listed: Sequence[Guest]) -> None:
         guests = self._store.read(lambda db: known_guests.after(db, listed))

@@ -102,7 +102,6 @@ def options_of(
             restores=tuple(restores),
             servers=tuple(role for one in facts.outlook.servers for role in one.guest.serves),
             starts=facts.outlook.starts,
-            replicated=tuple(one.guest.vmid for one in facts.outlook.fates if one.guest.is_replicated_over),
             revival=facts.last_node.revival if facts.last_node is not None else None,
         ),
     )

@@ -137,7 +137,7 @@ def suspended_jobs(db: Db) -> frozenset[str]:
 
 
 def set_aside_step(vmid: int) -> str:
-    """No step has this name, so only the owner resolves it."""
+    """Return the name for the paused replication of a guest. No step has it: see `ReplicationGuard`."""
     return f"{_SET_ASIDE}{vmid}"
 
 
@@ -146,7 +146,7 @@ def is_set_aside(step: str) -> bool:
 
 
 def set_aside(db: Db, host_id: HostId, vmid: int, disabled: Iterable[str], message: str) -> None:
-    """These jobs stay disabled, even if provd had only suspended them."""
+    """List these jobs as paused. The end of a maintenance no longer enables them."""
     put(db, host_id, set_aside_step(vmid), message)
     db.executemany("DELETE FROM suspended_jobs WHERE job = ?", [(job,) for job in disabled])
 

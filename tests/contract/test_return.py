@@ -4,39 +4,52 @@ import time
 from datetime import UTC, datetime
 
 from contract.backends import ROOT
-from contract.scratch import SIZE, until
+from contract.scratch import SIZE
 from provd.cluster.going_home import commands
+from provd.cluster.going_home.datasets import read_datasets, rename_snapshots_command
 from provd.cluster.going_home.rename import rename_command
 from provd.cluster.leave.commands import migrate_command
 from provd.cluster.replace.moves import take_over_command
 from provd.cluster.replace.remains import read_storages
+from provd.cluster.status.survey import read_jobs_without_run
 from provd.domain.rescue.names import dated
+from provd.domain.rescue.replication import PausedJob
 
 
-async def test_a_guest_returns_from_its_replica_beside_its_newer_disk(pve, scratch):
-    one, two, _ = pve.nodes
-    old = (await scratch.machine(f"--scsi0 {pve.pool}:{SIZE}"))["scsi0"]
-    await scratch.write(one, old, "replicated")
-    job = await commands.read_job(one.run, await scratch.replicate())
-    await scratch.write(one, old, "newer")
-    await two.output(f"pvesr disable {job.id}")
+async def test_a_renamed_volume_outlives_each_job_and_migration(pve, scratch):
+    (one, two, _), vmid = pve.nodes, scratch.vmid
+    disk = (await scratch.machine(f"--scsi0 {pve.pool}:{SIZE}"))["scsi0"]
+    pool, kept = (await read_storages(one.run))[pve.pool], dated(disk, datetime.now(UTC))
+    await scratch.write(one, disk, "replicated")
+    job_id = await scratch.replicate()
+    options = await commands.read_job_options(one.run, job_id)
+    guids = {snapshot.guid for snapshot in (await read_datasets(two.run, pool, vmid))[disk].snapshots}
+    assert not (await read_datasets(one.run, pool, vmid))[disk].has_own_data(guids)
+    assert job_id not in await read_jobs_without_run(pve.api, one.name)
+    await scratch.write(one, disk, "newer")
+    await two.output(f"pvesr disable {job_id}")
     await two.output(take_over_command(await scratch.stored(), []))
-    await two.output(commands.remove_job_command(job.id))
+    assert job_id in await read_jobs_without_run(pve.api, two.name)
+    for _ in range(2):
+        await two.output(commands.remove_job_command(job_id))
 
-    async def is_removed():
-        return all(row["id"] != job.id for row in await pve.api.get("/cluster/replication"))
-
-    await until(is_removed)
+    old = (await read_datasets(one.run, pool, vmid))[disk]
+    assert old.has_own_data(guids)
+    await one.output(rename_snapshots_command(old))
+    await one.output(rename_command(vmid, disk, kept))
+    assert (await read_datasets(one.run, pool, vmid))[kept].replication_snapshots == []
+    job = PausedJob(id=job_id, target=one.name, was_enabled=False, options=options)
+    await two.output(commands.create_job_command(job))
+    await two.output(commands.enable_job_command(job_id))
+    assert await commands.read_job_options(one.run, job_id) == options
+    await two.output(f"pvesr run --id {job_id}")
     await two.output(migrate_command(await scratch.guest(), one.name, shutdown=None))
-    new = (await scratch.disks())["scsi0"]
-    await one.output(commands.create_job_command(job, two.name, enabled=True))
-    assert (await commands.read_job(one.run, job.next_id)).options == job.options
-    # The job turns around. With its old ID, it would now delete the old disk.
+    assert job_id not in await read_jobs_without_run(pve.api, one.name)
     await one.output(migrate_command(await scratch.guest(), two.name, shutdown=None))
-    await two.output(f"pvesr run --id {job.next_id}")
-    assert [await scratch.read(one, disk) for disk in (old, new)] == ["newer", "replicated"]
-    times = await commands.read_times(one.run, one.name, (await read_storages(one.run))[pve.pool])
-    assert times[old] <= times[new] < time.time() + 3600
+    await two.output(f"pvesr run --id {job_id}")
+    assert [await scratch.read(one, name) for name in (kept, disk)] == ["newer", "replicated"]
+    times = await commands.read_times(one.run, one.name, pool)
+    assert times[kept] <= times[disk] < time.time() + 3600
 
 
 async def test_a_taken_name_survives_a_failed_migration_and_a_good_one(pve, scratch):

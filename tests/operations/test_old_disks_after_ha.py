@@ -1,50 +1,13 @@
-"""A replacement keeps the surviving disks of a guest that HA has started from its replica."""
+"""The advice for a guest that HA has moved to a node without its disks."""
 
 import re
 
 import pytest
 from attrs import evolve
 
-from operations.step_lab import context_on
 from preflight.test_fates import JOB, cluster, lab
-from provd.domain.cluster.cluster import HaService, ReplicationJob
-from provd.operations.steps.replication import keep_old_disks
-from web.conftest import parts
 
-__all__ = ["lab", "parts"]
-
-
-@pytest.mark.parametrize(
-    ("pool", "disabled", "expected"), [("tank", False, True), ("tank", True, False), ("fast", False, False)]
-)
-async def test_only_an_active_job_to_a_data_disk_is_a_danger(lab, pool, disabled, expected):
-    job = evolve(JOB, source="pve2", target="pve3", disabled=disabled)
-    lab.view = evolve(lab.view, jobs=[job], services=[HaService(sid="vm:100", node="pve2", state="started")])
-    lab.has(pool, "vm-100-disk-0")
-    found = await lab.fate(f"scsi0: {pool}:vm-100-disk-0\n", node="pve2")
-    assert (found.guest.is_replicated_over, "disables its replication" in found.message) == (expected,) * 2
-
-
-async def test_the_job_to_the_dead_node_is_disabled_at_each_death(parts):
-    context = await context_on(parts, None)
-    admin = context.services.admin
-    admin.replication_jobs.return_value = [
-        ReplicationJob(id=job, guest=int(job[:3]), source="pve2", target=target)
-        for job, target in (("100-0", "pve1"), ("100-1", "pve3"), ("101-0", "pve1"))
-    ]
-    jobs = admin.replication_jobs.return_value
-    for disabled in (False, True, False):
-        jobs[0] = evolve(jobs[0], disabled=disabled)
-        await keep_old_disks(context, [100])
-    assert [call.args[0].split()[-2:] for call in admin.run.call_args_list] == [["disable", "100-0"]] * 2
-    [message] = context.leftovers().values()
-    assert "`pvesr enable 100-0`" in message
-
-
-async def test_jobs_that_cannot_be_read_count_as_a_danger(lab):
-    lab.view = evolve(lab.view, jobs=None, services=[HaService(sid="vm:100", node="pve2", state="started")])
-    lab.has("tank", "vm-100-disk-0")
-    assert (await lab.fate("scsi0: tank:vm-100-disk-0\n", node="pve2")).guest.is_replicated_over
+__all__ = ["lab"]
 
 
 @pytest.mark.parametrize("jobs", [[JOB], None])

@@ -3,7 +3,7 @@
 import re
 from collections.abc import Iterable, Mapping
 from importlib.resources import files
-from itertools import chain, count
+from itertools import chain
 
 from attrs import frozen
 
@@ -12,7 +12,9 @@ from provd.cluster.replace.remains import Run, StorageDefinition, StoredGuest, o
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.migrations import Answers
 from provd.domain.errors import ClusterFailed
-from provd.domain.rescue.home import Line, RemovedJob
+from provd.domain.rescue.home import Line
+from provd.domain.rescue.names import without_base
+from provd.domain.rescue.replication import PausedJob
 
 _REFIT = files(__package__).joinpath("refit.sh").read_text()
 _GET = 'printf "rows "; timeout 40 pvesh get "$1" --output-format json'
@@ -66,7 +68,7 @@ async def read_times(run: Run, node: str, storage: StorageDefinition) -> Mapping
         if re.fullmatch(r"subvol-\d+-[^/]+", name := dataset.removeprefix(f"{storage.pool}/")):
             times[f"{storage.storage}:{name}"] = int(at)
     # A linked clone also counts under its own name.
-    return times | {re.sub(r":base[^/]*/", ":", name): at for name, at in times.items()}
+    return times | {without_base(name): at for name, at in times.items()}
 
 
 async def read_usb(run: Run) -> frozenset[str]:
@@ -74,27 +76,27 @@ async def read_usb(run: Run) -> frozenset[str]:
     return frozenset((await output_of(run, shell(_USB))).split())
 
 
-async def read_job(run: Run, job: str) -> RemovedJob:
+async def read_job_options(run: Run, job: str) -> tuple[Line, ...]:
+    """Return the options with which `pvesr` creates the same job again."""
     rows = {one.id: one for one in (await _get(run, "/cluster/replication")).table(_JobRow, "rows")}
     if (row := rows.get(job)) is None:
         raise ClusterFailed(f"the replication job {job} has just been removed")
-    vmid, _, number = job.partition("-")
     options = {"--schedule": row.schedule, "--rate": row.rate, "--comment": row.comment}
-    return RemovedJob(
-        id=job,
-        next_id=next(name for one in count(int(number)) if (name := f"{vmid}-{one}") not in rows),
-        options=tuple((key, str(value)) for key, value in options.items() if value),
-    )
+    return tuple((key, str(value)) for key, value in options.items() if value)
 
 
 def remove_job_command(job: str) -> str:
-    """The volumes on its target stay. The scheduler removes the job within a minute."""
-    return shell('pvesr delete "$1" --keep 1', job)
+    """Return the command that removes only the job's entry. Without `--force`, its replica would go too."""
+    return shell('pvesr delete "$1" --force 1', job)
 
 
-def create_job_command(job: RemovedJob, target: str, *, enabled: bool) -> str:
-    options = [f"{key}={value}" for key, value in job.options] + ([] if enabled else ["--disable=1"])
-    return shell('pvesr create-local-job "$@"', job.next_id, target, *options)
+def enable_job_command(job: str) -> str:
+    return shell('pvesr enable "$1"', job)
+
+
+def create_job_command(job: PausedJob) -> str:
+    options = [f"{key}={value}" for key, value in job.options] + ([] if job.was_enabled else ["--disable=1"])
+    return shell('pvesr create-local-job "$@"', job.id, job.target, *options)
 
 
 def wait_command(vmid: int) -> str:

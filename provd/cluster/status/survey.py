@@ -217,6 +217,15 @@ async def read_replication(
     return survey_parse.parse_replication(data, guests, asked(member, path))
 
 
+async def read_jobs_without_run(member: Member, node: str) -> frozenset[str]:
+    """Return the replication jobs of this node's guests of which the node knows no successful run.
+
+    That includes the jobs of each guest that has arrived without a migration, as in a recovery by HA.
+    """
+    path = f"/nodes/{quote(node, safe='')}/replication"
+    return survey_parse.parse_jobs_without_run(await member.get(path), asked(member, path))
+
+
 async def read_storages(member: Member, shared: SharedAnswers | None = None) -> tuple[Storage, ...]:
     path = "/storage"
     data = await read_all_of(member, path, "Datastore.Audit", "/storage", shared)

@@ -122,6 +122,12 @@ class JobRow:
 
 
 @frozen(kw_only=True)
+class JobStatusRow:
+    id: str
+    last_sync: int = 0
+
+
+@frozen(kw_only=True)
 class StorageRow:
     storage: str
     type: str
@@ -371,6 +377,12 @@ def parse_replication(data: object, guests: Iterable[Guest], asked: str) -> tupl
     homes = {guest.vmid: guest.node for guest in guests}
     found = [parse(JobRow, row, asked) for row in rows(data, asked)]
     return tuple(row.job(homes.get(row.guest, row.source)) for row in found)
+
+
+def parse_jobs_without_run(data: object, asked: str) -> frozenset[str]:
+    """Parse `/nodes/NODE/replication`."""
+    found = (parse(JobStatusRow, row, asked) for row in rows(data, asked))
+    return frozenset(row.id for row in found if not row.last_sync)
 
 
 def parse_storages(data: object, asked: str) -> tuple[Storage, ...]:

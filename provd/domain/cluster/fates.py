@@ -137,8 +137,6 @@ class GuestRemains:
     """A restore runs, or was interrupted."""
     ha_state: str = ""
     """Empty: it is no HA service."""
-    is_replicated_over: bool = False
-    """Once HA has started its replica, replication would overwrite its surviving disks in the dead node."""
     replica: Replica | None = None
     backup: Backup | None = None
     """The newest one that is sound and belongs to this guest."""
@@ -285,9 +283,7 @@ def _unfinished(guest: GuestRemains) -> GuestFate:
 def _intact(guest: GuestRemains) -> tuple[Fate, str]:
     if guest.has_moved and guest.ha_state:
         state = "runs" if guest.runs else f"does not run (HA state: {guest.ha_state})"
-        kept = " Its old disks may have newer data, so a replacement disables its replication to them."
-        message = f"HA has recovered it on {guest.node}, where it {state}."
-        return Fate.RECOVERED, message + kept * guest.is_replicated_over
+        return Fate.RECOVERED, f"HA has recovered it on {guest.node}, where it {state}."
     if guest.has_moved:
         return Fate.MOVED, f"It is on {guest.node}."
     if _has(guest, Place.PRESENT):

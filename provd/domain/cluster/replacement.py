@@ -56,8 +56,6 @@ class Replacement:
     """The roles of the guests that have died with the member."""
     starts: tuple[int, ...] = ()
     """Those of them that provd starts, in order."""
-    replicated: tuple[int, ...] = ()
-    """The guests of HA whose replication would overwrite their disks that have survived."""
     revival: Revival | None = None
 
 

@@ -6,6 +6,8 @@ from datetime import datetime
 
 from attrs import evolve, frozen
 
+from provd.domain.rescue.names import dated, stem
+
 Line = tuple[str, str]
 """A key of a guest's configuration with its value."""
 
@@ -21,15 +23,16 @@ class OldVolume:
     """It was on the system disk, and provd has not seen it since."""
     is_newer: bool = False
     """What has this name now was created or changed after the rescue."""
+    is_protected: bool = False
+    """provd has renamed it and its replication snapshots, as far as that is possible."""
 
 
 @frozen(kw_only=True)
 class RemovedJob:
-    """A replication job that a return removes, and creates again."""
+    """A replication job that a return of 0.7.0 has removed, and has not created again."""
 
     id: str
     next_id: str
-    """A job deletes each unused volume that has one of its snapshots, so the new one needs another ID."""
     options: tuple[Line, ...] = ()
 
 
@@ -112,7 +115,9 @@ class Spare:
     volume: OldVolume
 
     def is_called(self, word: str) -> bool:
-        return word in (self.volume.name, str(self.guest.vmid))
+        """Whether the word is the ID of its guest, its name, or its name before provd renamed it."""
+        is_former_name = bool(stem(word)) and dated(word, self.guest.at) == self.volume.name
+        return is_former_name or word in (self.volume.name, str(self.guest.vmid))
 
 
 @frozen(kw_only=True)

@@ -24,6 +24,11 @@ def file_of(volume: str) -> str:
     return volume.partition(":")[2].rpartition("/")[2]
 
 
+def without_base(volume: str) -> str:
+    """Return the ID of a linked clone on ZFS or LVM-thin without its template."""
+    return re.sub(r":base[^/]*/", ":", volume)
+
+
 def stem(volume: str) -> str:
     return re.sub(r"\.(raw|qcow2|vmdk|subvol)$", "", file_of(volume))
 

@@ -5,6 +5,7 @@ from functools import partial
 import trio
 from attrs import evolve, frozen
 
+from provd.cluster import replication
 from provd.cluster.going_home import commands
 from provd.cluster.leave.commands import ignore_command
 from provd.cluster.leave.guests import MIGRATION_SECONDS, SHUTDOWN_SECONDS
@@ -13,9 +14,9 @@ from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.servers.answers import wait_until_answers
 from provd.cluster.ssh.shell import shell
 from provd.domain.activity import Event, Level
-from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.rescue.home import Owed, RemovedJob, RescuedGuest
+from provd.domain.rescue.replication import PausedJob
 from provd.domain.text.wording import duration
 from provd.operations.steps.context import Context
 from provd.preflight.going_home.look import Look
@@ -23,11 +24,7 @@ from provd.preflight.going_home.plan import Trip
 from provd.preflight.replacement.witnesses import run_on
 from provd.store import leftovers
 from provd.store.cluster import rescued, servers
-from provd.system.polling import Pauses
 from provd.system.ssh import Completed
-
-JOB_SECONDS = 600.0
-POLL_SECONDS = 2.0
 
 _AT_REST = ("started", "stopped", "disabled")
 
@@ -52,19 +49,14 @@ class Surroundings:
         states = {one.sid: "started" if one.state == "starting" else one.state for one in services}
         if busy := [f"{sid} is in the state {it}" for sid, it in states.items() if it not in _AT_REST]:
             raise ClusterFailed(f"{' and '.join(busy)}: wait for HA, or disable the service there")
-        jobs = [it.id for it in look.view.jobs_of(self.vmid) if it.disabled and it.target == look.home.node]
-        job = await commands.read_job(admin.run, jobs[0]) if jobs and trip.placement else None
+        if trip.placement:
+            await self._prepare_job(look)
         clients = [look.configs[vmid] for vmid in trip.clients if await self._runs(look.configs[vmid])]
-        owed = Owed(services=tuple(states.items()), clients=tuple(one.vmid for one in clients), job=job)
+        owed = Owed(services=tuple(states.items()), clients=tuple(one.vmid for one in clients))
         comes_from = self.record.comes_from if node == look.home.node else node
         await self._save(evolve(self.record, owed=owed, comes_from=comes_from))
         for sid in states:
             await admin.run(ignore_command(sid))
-        if job is not None:
-            message = f"removing the replication job {job.id}, which would overwrite the old volumes"
-            await self.context.report(Event.CLUSTER_REPLICATION, message)
-            await self.output(node, commands.remove_job_command(job.id))
-            await self._jobs()
         for one in reversed(clients):
             message = f"shutting guest {one.vmid} down while its storage server {self.vmid} restarts"
             await self.context.report(Event.GUEST_MOVES, message)
@@ -82,7 +74,7 @@ class Surroundings:
         except (ClusterFailed, SshFailed) as exc:
             failure = exc  # The guest itself still gets its replication and HA back.
         if record.owed.job is not None:
-            await self._create(record.owed.job, record.comes_from)
+            await self._hand_over(record.owed.job, record.comes_from)
         later = tuple(it for it in record.owed.services if failure and not it[0].endswith(f":{self.vmid}"))
         if services := [one for one in record.owed.services if one not in later]:
             known = {one.sid for one in await admin.services(None)}
@@ -125,39 +117,30 @@ class Surroundings:
         if problems:
             raise ClusterFailed("; ".join(problems))
 
-    async def _create(self, job: RemovedJob, former: str) -> None:
-        """It stays disabled if its target has a copy, or if the owner had disabled it."""
-        context, step = self.context, leftovers.set_aside_step(self.vmid)
+    async def _prepare_job(self, look: Look) -> None:
+        """A migration runs even a disabled job, and fails while the first run of a job copies the disks."""
+        context, services = self.context, self.context.services
+        for job in (job for job in look.view.jobs_of(self.vmid) if job.target == look.home.node):
+            if job.disabled:
+                await services.replication.pause(context.host, look.configs[self.vmid], [job.id])
+                await services.replication.remove_jobs(self.vmid, also_to=job.target)
+            else:
+                await context.report(Event.CLUSTER_REPLICATION, f"replicating {job}")
+                await replication.synchronize(services.admin, job)
+
+    async def _hand_over(self, job: RemovedJob, former_node: str) -> None:
+        context = self.context
         home = (await context.services.admin.cluster(None)).node(context.host.hostname)
-        if home is None or (guest := await self.stored(self.vmid)) is None:
-            return
-        target = former if guest.node == home.name else home.name
-        if all(one.target != target for one in await self._jobs()):
-            enabled = target == former and context.owes(step) and not await self._has_copy(target, guest)
-            await self.output(guest.node, commands.create_job_command(job, target, enabled=enabled))
-            message = f"the replication job {job.id} is now {job.next_id}, to {target}"
-            await context.report(Event.CLUSTER_REPLICATION, message + ("" if enabled else ", and disabled"))
-        if not any(one.disabled for one in await self._jobs()):
-            await context.resolve(step)
-
-    async def _has_copy(self, node: str, guest: StoredGuest) -> bool:
-        return any(
-            f"-{guest.vmid}-disk-" in one for one in await remains.read_replicas(partial(self.run, node))
-        )
-
-    async def _jobs(self) -> list[ReplicationJob]:
-        """Those of the guest, once none is being removed."""
-        pauses = Pauses(POLL_SECONDS)
-        with trio.move_on_after(JOB_SECONDS):
-            while True:
-                every = await self.context.services.admin.replication_jobs(None, avoid="")
-                jobs = [one for one in every if one.guest == self.vmid]
-                if not any(one.removing for one in jobs):
-                    return jobs
-                await pauses.wait()
-        raise ClusterFailed(
-            f"pvescheduler has not removed its replication job within {duration(JOB_SECONDS)}"
-        )
+        if home is not None and (guest := await self.stored(self.vmid)) is not None:
+            was_enabled = context.owes(leftovers.set_aside_step(self.vmid))
+            paused = PausedJob(
+                id=job.next_id,
+                target=home.name,
+                was_enabled=was_enabled,
+                is_removed=True,
+                options=job.options,
+            )
+            await context.services.replication.take_over(context.host, guest, paused, former_node)
 
     async def stored(self, vmid: int) -> StoredGuest | None:
         return next(iter(await remains.read_guests(self.context.services.admin.run, "", [vmid])), None)

@@ -10,7 +10,6 @@ from functools import partial
 from attrs import evolve, frozen
 
 from provd.absence.away import why_takes_no_guest
-from provd.cluster import replication
 from provd.cluster.replace import moves, remains
 from provd.cluster.replace.moves import UnfinishedMove
 from provd.cluster.replace.remains import StoredGuest
@@ -43,7 +42,13 @@ class GuestActions:
     declared_off: bool
 
     async def bring(self) -> Look:
-        """Afterwards the guest is on a member that has all its disks."""
+        """Afterwards the guest is on a member that has all its disks, and no job points at a dead node."""
+        look = await self._bring()
+        if jobs := look.view.jobs_of(self.order.vmid):
+            await self.context.services.replication.check_jobs(evolve(look.view, jobs=jobs))
+        return look
+
+    async def _bring(self) -> Look:
         order, look = self.order, await self._look()
         if order.action is GuestAction.RESTORE and look.found.guest.is_node_online:
             notes = await settle(partial(run_on_member, self.context, look.stored.node), order.vmid)
@@ -157,7 +162,7 @@ class GuestActions:
         require_planned_age(self.context, guest.vmid, backup)
         parts = restoration(guest)
         await ha.disable(self.context, self._service(look))
-        await self._disable_replication(look, "so that it does not delete or overwrite the replica")
+        await self._pause_replication(look)
         await self._set_came_without(parts.lacking)
         await self._restore(look.stored, backup, self._storages(look, parts.restored), parts.lacking)
         after = await self._look()
@@ -254,9 +259,7 @@ class GuestActions:
         # A system disk survives if only the power supply has died.
         is_replica = isinstance(copy, Replica)
         if not is_replica or any(one.place not in (Place.ABSENT, Place.SHARED) for one in guest.volumes):
-            await self._disable_replication(
-                look, f"so that it does not overwrite newer data on {context.node}"
-            )
+            await self._pause_replication(look)
         leaves = [
             *dropped,
             *(() if is_replica or stored.node == target else self._unused_local_disks(stored)),
@@ -368,24 +371,9 @@ class GuestActions:
             again = f". The plan of `provd host rescue {self.context.host.hostname}` now offers that"
             raise ClusterFailed(refusal + again if self.order.target else refusal)
 
-    async def _disable_replication(self, look: Look, why: str) -> None:
-        """The leftover outlives the guest's entry in the list. No step resolves it."""
-        vmid = self.order.vmid
-        if jobs := [job.id for job in look.view.jobs_of(vmid)]:
-            home = self.context.host.hostname
-            back = f"When {home} is back, return the guest with `provd host return {home}`. "
-            message = (
-                f"provd has disabled the replication of guest {vmid} ({', '.join(jobs)}), {why}. "
-                f"{back if self.order.target else ''}Do not migrate it to that copy yourself or through HA, "
-                "because that runs the job. If you no longer need that copy, enable the job in Proxmox VE. "
-                "If it then fails with `No common base snapshot`, remove the job and create it again."
-            )
-            host_id = self.context.host_id
-            await self.context.fleet.change(
-                lambda it: leftovers.set_aside(it.db, host_id, vmid, jobs, message)
-            )
-            await replication.set_enabled(self.context.services.admin, jobs, enabled=False, avoid="")
-            await self.context.report(Event.CLUSTER_REPLICATION, message, Level.WARNING)
+    async def _pause_replication(self, look: Look) -> None:
+        if jobs := [job.id for job in look.view.jobs_of(self.order.vmid)]:
+            await self.context.services.replication.pause(self.context.host, look.stored, jobs)
 
     async def _set_came_without(self, keys: Collection[str]) -> None:
         """Before the change, because afterwards the configuration no longer tells."""

@@ -1,6 +1,6 @@
 """Says what is still disabled for a guest whose order has failed.
 
-provd enables nothing by itself: HA would start a guest without its disks, and a job could erase its replica.
+provd does not enable its HA service, because HA would start a guest without its disks.
 """
 
 from collections.abc import Iterator
@@ -24,16 +24,12 @@ async def read(looks: Looks, order: GuestOrder) -> list[str]:
 
 
 def sentences(view: ClusterView, order: GuestOrder, home: str) -> Iterator[str]:
-    """The commands are only safe for a guest that a rescue has left with its old disks."""
-    commands = []
-    if (service := view.service(order.vmid)) is not None and service.state == "disabled":
-        yield f"{service.sid} stays disabled in HA until provd starts it"
-        commands.append(f"`ha-manager set {service.sid} --state {'started' if order.starts else 'stopped'}`")
+    """The command is only safe for a guest that a rescue has left with its old disks."""
     if jobs := [job.id for job in view.jobs_of(order.vmid) if job.disabled]:
-        yield f"Its replication ({', '.join(jobs)}) stays disabled, so that it overwrites no copy"
-        commands += [f"`pvesr enable {job}`" for job in jobs]
-    is_at_home = any((one.vmid, one.node) == (order.vmid, home) for one in view.guests)
-    if commands and order.target and is_at_home:
-        effect = ", which overwrites its replica" if jobs else ""
-        condition = f"If {home} runs again with its old disks and still has this guest"
-        yield f"{condition}, run {' and '.join(commands)}{effect}"
+        yield f"Its replication ({', '.join(jobs)}) stays paused until it has its disks again"
+    if (service := view.service(order.vmid)) is None or service.state != "disabled":
+        return
+    yield f"{service.sid} stays disabled in HA until provd starts it"
+    if order.target and any((guest.vmid, guest.node) == (order.vmid, home) for guest in view.guests):
+        command = f"ha-manager set {service.sid} --state {'started' if order.starts else 'stopped'}"
+        yield f"If {home} runs again with its old disks and still has this guest, run `{command}`"

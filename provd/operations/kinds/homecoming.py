@@ -2,7 +2,6 @@
 
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
-from datetime import datetime
 
 from attrs import evolve
 
@@ -19,6 +18,7 @@ from provd.operations.going_home.trip import Homecoming
 from provd.operations.kinds.definition import Definition, Phase
 from provd.operations.steps.context import Context, Services
 from provd.operations.steps.step import Step, Undo
+from provd.preflight.replacement.witnesses import ClusterView
 from provd.store.cluster import guest_progress, rescued, servers
 from provd.store.database import Db
 from provd.store.host_changes import Change
@@ -57,20 +57,33 @@ def _records(context: Context) -> dict[int, RescuedGuest]:
 
 
 async def _serve(context: Context, vmid: int, orders: ReturnOrders) -> Sequence[str]:
-    def spares() -> dict[tuple[datetime, str], Spare]:
-        """The return can change their names."""
+    def spares() -> list[Spare]:
+        """The return can change their names, and add others."""
         found = context.fleet.store.read(lambda db: rescued.spares(db, context.host_id))
-        return {(one.guest.at, one.volume.key): one for one in found if one.guest.vmid == vmid}
+        return [spare for spare in found if spare.guest.vmid == vmid]
 
-    wanted = {key for key, one in spares().items() if one.volume.name in orders.use_old}
+    wanted = {
+        (spare.guest.at, spare.volume.key) for spare in spares() if any(map(spare.is_called, orders.use_old))
+    }
     lacks: Sequence[str] = ()
     if (record := _records(context).get(vmid)) is not None:
         await Surroundings(context, vmid).put_back()
-        if vmid in orders.guests and not record.is_swap:
-            lacks = await Homecoming(context, vmid).bring_home()
-    if old := [one for key, one in spares().items() if key in wanted]:
+    await _protect_old_volumes(context, vmid)
+    if record is not None and vmid in orders.guests and not record.is_swap:
+        lacks = await Homecoming(context, vmid).bring_home()
+    if old := [spare for spare in spares() if (spare.guest.at, spare.volume.key) in wanted]:
         await Homecoming(context, vmid).use_old(old)
+    with suppress(ClusterFailed, SshFailed):  # The jobs stay listed, and the background job tries again.
+        await context.services.replication.resume(vmid)
     return lacks
+
+
+async def _protect_old_volumes(context: Context, vmid: int) -> None:
+    """Once the guest is home, each of its jobs can turn towards them. Without a job, `make_way` is enough."""
+    services = context.services
+    for node, error in (await services.replication.resume(vmid)).items():
+        if node.lower() == context.host.hostname and (await ClusterView.read(services.admin)).jobs_of(vmid):
+            raise ClusterFailed(f"provd cannot protect its old volumes from replication: {error}")
 
 
 async def _return(context: Context) -> str:
@@ -82,7 +95,7 @@ async def _return(context: Context) -> str:
     )
     orders, known = read(lambda db: rescued.orders(db, context.operation.id)), read(servers.get)
     spares = read(lambda db: rescued.spares(db, context.host_id))
-    vmids = {*orders.guests, *(one.guest.vmid for one in spares if one.volume.name in orders.use_old)}
+    vmids = {*orders.guests, *(one.guest.vmid for one in spares if any(map(one.is_called, orders.use_old)))}
 
     async def show(vmid: int, stage: GuestStage, detail: str = "") -> None:
         if vmid in orders.guests:

@@ -27,6 +27,7 @@ from provd.domain.installation.hand_installed import HandInstalled
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, Outcome
 from provd.operations.network_start import NetworkStart
+from provd.operations.old_volumes.guard import ReplicationGuard
 from provd.operations.wipe import DiskWipe
 from provd.preflight.last_check import LastCheck
 from provd.preflight.protection import Protection
@@ -73,6 +74,7 @@ class Services:
     old_system: OldSystem
     old_machines: OldMachines
     rescue_reader: RescueReader
+    replication: ReplicationGuard
     own_token: OwnToken
     gate: Gate
     last_check: LastCheck

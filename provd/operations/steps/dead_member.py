@@ -276,9 +276,9 @@ async def _remove(context: Context) -> None:
     if obstacle := await _runs_again(context):  # Its successor would get an address that is in use.
         raise CannotInstall(obstacle)
     if cluster.quorate:  # Otherwise only the removal makes the jobs writable.
-        await keep_old_disks(context, replacement_of(context).replicated)
+        await keep_old_disks(context)
     await services.leave.leave_when_offline(context)
-    await keep_old_disks(context, replacement_of(context).replicated)
+    await keep_old_disks(context)
 
 
 async def _revoke_keys(context: Context) -> str:

@@ -24,8 +24,9 @@ from provd.operations.steps.context import Context
 from provd.operations.steps.guests import END_MAINTENANCE
 from provd.operations.steps.last_node import LastNode
 from provd.operations.steps.qdevice import plan_connection
+from provd.operations.steps.replication import keep_old_disks
 from provd.operations.steps.step import Step, Undo
-from provd.store import activity
+from provd.store import activity, leftovers
 from provd.store.cluster import moves, replacements
 from provd.store.database import now
 from provd.store.machines import identities
@@ -78,8 +79,11 @@ def _joiner(context: Context) -> ClusterCreation | ClusterJoin | LastNode:
 async def _wait_for_turn(context: Context) -> None:
     joiner = _joiner(context)
     await joiner.acquire_lock(context := await context.with_password())
-    if isinstance(joiner, ClusterJoin):
-        await context.services.gate.require_safe_join(context)
+    was_replaced = context.fleet.store.read(lambda db: replacements.of_host(db, context.host_id))
+    if isinstance(joiner, ClusterJoin) and (
+        was_replaced or context.fleet.store.read(leftovers.guests_set_aside)
+    ):
+        await keep_old_disks(context)
 
 
 async def _join(context: Context) -> None:

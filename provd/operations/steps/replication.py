@@ -5,17 +5,17 @@ target of all its jobs.
 """
 
 from collections.abc import Iterator, Sequence
-from functools import partial
+from contextlib import suppress
 
 from provd.cluster import replication
-from provd.domain.activity import Event, Level
+from provd.domain.activity import Event
 from provd.domain.cluster.cluster import ReplicationJob
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.lifecycle import ANSWERED
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
+from provd.preflight.replacement.witnesses import ClusterView
 from provd.store import leftovers
-from provd.store.host_changes import Change
 
 NO_JOBS = "no job replicates to it"
 
@@ -45,29 +45,18 @@ async def _suspend(context: Context) -> str:
     return ", ".join(_suspended(context)) or NO_JOBS
 
 
-async def keep_old_disks(context: Context, vmids: Sequence[int]) -> None:
-    """HA starts a guest from its replica, and turns its job around. That runs as soon as the node joins.
-
-    The leftover can be that of an earlier death, after which the owner has enabled the job again.
-    """
-    all_jobs = await _jobs(context) if vmids else ()
-    for vmid in vmids:
-        found = [job for job in all_jobs if job.guest == vmid and job.involves(context.node)]
-        is_done = context.owes(leftovers.set_aside_step(vmid)) and all(job.disabled for job in found)
-        if (jobs := [job.id for job in found]) and not is_done:
-            await replication.set_enabled(context.services.admin, jobs, enabled=False, avoid=context.node)
-            await context.fleet.change(partial(_set_aside, context, vmid, jobs))
+async def keep_old_disks(context: Context) -> None:
+    """Remove each job that would overwrite newer data on the node as soon as it joins."""
+    if any(job.involves(context.node) for job in await _jobs(context)):
+        await context.services.replication.check_jobs(await ClusterView.read(context.services.admin))
 
 
-def _set_aside(context: Context, vmid: int, jobs: Sequence[str], change: Change) -> None:
-    commands = " and ".join(f"`pvesr enable {job}`" for job in jobs)
-    message = (
-        f"provd has disabled the replication of guest {vmid}, because its old disks on {context.node} can "
-        "have newer data than the replica that HA uses. Save what you need from them, and then run "
-        f"{commands}. Until then, the guest has no current replica there."
-    )
-    leftovers.set_aside(change.db, context.host_id, vmid, jobs, message)
-    change.note(context.activity(Event.CLUSTER_REPLICATION, message, Level.WARNING))
+async def _protect_old_volumes(context: Context) -> None:
+    """The background job waits for the end of the operation, and repeats what fails here."""
+    for hostname, vmid in sorted(context.fleet.store.read(leftovers.guests_set_aside)):
+        if hostname == context.host.hostname:
+            with suppress(ClusterFailed, SshFailed):
+                await context.services.replication.resume(vmid)
 
 
 async def _enable(context: Context) -> None:
@@ -97,6 +86,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
 
 
 async def _resume(context: Context) -> str:
+    await _protect_old_volumes(context)
     try:
         await _enable(context)
         jobs = await _active_jobs(context)
@@ -132,5 +122,12 @@ RESUME_REPLICATION = Step(
     name=leftovers.RESUME_REPLICATION,
     title="Complete the replication",
     do=_resume,
-    when=lambda it: it.joins and (it.options.replication or leftovers.RESUME_REPLICATION in it.owed),
+    when=lambda it: (
+        it.joins
+        and (
+            it.options.replication
+            or leftovers.RESUME_REPLICATION in it.owed
+            or any(map(leftovers.is_set_aside, it.owed))
+        )
+    ),
 )

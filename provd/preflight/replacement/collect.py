@@ -55,6 +55,7 @@ class ReplacementReader:
             return found
         former = found.snapshot.facts.guests if found.snapshot is not None else ()
         run, view = partial(run_on, self.old_system.admin), ClusterView.of(found.survey)
+        view = evolve(view, paused=self.old_system.admin.paused_replication)
         try:
             fates = await read_fates(
                 run, view, found.node, former, dead=_old_node(found), sitters=found.sitters

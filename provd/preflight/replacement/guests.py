@@ -116,7 +116,6 @@ class FateReader(Inquiry):
             is_template=is_true(guest.config.settings.get("template")),
             is_unfinished=guest.config.settings.get("lock") == "create",
             ha_state=service.state if service else "",
-            is_replicated_over=service is not None and self._replicates_with_data_disk(guest),
         )
         if not found.runs and not found.is_template:
             found = evolve(found, start_obstacles=await self._start_obstacles(guest))
@@ -127,14 +126,6 @@ class FateReader(Inquiry):
 
     async def disks(self, guest: StoredGuest) -> list[VolumeFate]:
         return await each(partial(self._disk, guest), guest.disks)
-
-    def _replicates_with_data_disk(self, guest: StoredGuest) -> bool:
-        jobs = self.view.jobs_of(guest.vmid)
-        may_run = self.view.jobs is None or any(one.is_active and one.involves(self.node) for one in jobs)
-        if self.node in self.view.online or not may_run:
-            return False
-        pools = (self.storages[one.storage] for one in guest.disks if self._dataset(self.node, one))
-        return any(self.dead.place_of_storage(one) in (Place.DATA_DISK, Place.UNKNOWN) for one in pools)
 
     async def _start_obstacles(self, guest: StoredGuest) -> list[str]:
         """A start resumes a suspended guest, and the lock of a restore has its own rule."""
@@ -270,7 +261,7 @@ class FateReader(Inquiry):
         """A job shows its new direction only some time after its guest has moved, so all members count."""
         if self.view.jobs is None:
             return evolve(found, unsearched=["other nodes"])
-        targets = {job.target for job in self.view.jobs_of(guest.vmid)}
+        targets = self.view.replica_nodes(guest.vmid)
         nodes = [one for one in self.view.online if targets and one != guest.node]
         answers = await each(lambda node: self.witnesses.ask([node], remains.read_replicas), nodes)
         replicas, unsearched = [], targets - {*nodes, guest.node, self.node}

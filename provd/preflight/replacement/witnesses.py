@@ -1,7 +1,7 @@
 """The running members, and questions to them. A question that hangs does not hold up or spoil another."""
 
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Hashable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping, Sequence
 from datetime import datetime
 from functools import partial
 from typing import Any, Self, TypeVar, cast
@@ -14,6 +14,7 @@ from provd.cluster.replace.remains import Run
 from provd.domain.cluster.cluster import Cluster, Guest, HaService, ReplicationJob, Survey
 from provd.domain.cluster.servers import Servers
 from provd.domain.errors import ClusterFailed, SshFailed
+from provd.domain.rescue.replication import PausedReplication
 from provd.store.database import now
 from provd.system.ssh import Completed
 
@@ -43,6 +44,7 @@ class ClusterView:
     jobs: Sequence[ReplicationJob] | None = ()
     """None: provd could not read them."""
     servers: Servers = Factory(Servers)
+    paused: Mapping[int, PausedReplication] = Factory(dict)
 
     @classmethod
     def of(cls, survey: Survey) -> Self:
@@ -60,7 +62,15 @@ class ClusterView:
         """Raises `ClusterFailed`."""
         at = now()
         cluster, guests, services, jobs = await admin.overview()
-        return cls(at=at, cluster=cluster, guests=guests, services=services, jobs=jobs, servers=admin.servers)
+        return cls(
+            at=at,
+            cluster=cluster,
+            guests=guests,
+            services=services,
+            jobs=jobs,
+            servers=admin.servers,
+            paused=admin.paused_replication,
+        )
 
     @property
     def online(self) -> list[str]:
@@ -71,6 +81,11 @@ class ClusterView:
 
     def jobs_of(self, vmid: int) -> list[ReplicationJob]:
         return [job for job in self.jobs or () if job.guest == vmid]
+
+    def replica_nodes(self, vmid: int) -> set[str]:
+        """Return the targets of the guest's jobs, also of those that provd has removed for now."""
+        paused = self.paused[vmid].jobs if vmid in self.paused else ()
+        return {job.target for job in self.jobs_of(vmid)} | {job.target for job in paused if job.is_removed}
 
 
 @frozen

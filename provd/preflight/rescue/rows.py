@@ -158,8 +158,6 @@ def _about_copy(facts: RescueFacts, one: Stranded, option: Option, place: Placem
         yield f"It keeps the current data of {listed(kept)}."
     if twice := [it.key for it in guest.volumes if it.place is Place.DATA_DISK and it.key not in lost]:
         yield f"A data disk of {facts.node} may have newer data of {listed(twice)}, which provd keeps."
-        if guest.is_in_hands_of_ha and guest.is_replicated_over:
-            yield f"Before you start the old system of {facts.node} again, disable this guest's replication."
 
 
 def _lacks_spare_room(facts: RescueFacts, guest: GuestRemains, disk: Volume, node: str) -> bool:

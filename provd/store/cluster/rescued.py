@@ -68,6 +68,16 @@ def forget_volume(db: Db, host_id: HostId, name: str) -> None:
             put(db, host_id, evolve(guest, volumes=rest))
 
 
+def put_volume(db: Db, host_id: HostId, volume: OldVolume) -> None:
+    """Replace what is recorded about the old volume with this name."""
+    same = [spare for spare in spares(db, host_id) if spare.volume.name == volume.name]
+    put_spares(db, host_id, [evolve(spare, volume=volume) for spare in same])
+    for guest in of(db, host_id).values():
+        volumes = tuple(volume if old.name == volume.name else old for old in guest.volumes)
+        if volumes != guest.volumes:
+            put(db, host_id, evolve(guest, volumes=volumes))
+
+
 def old_volumes(db: Db, host_id: HostId) -> list[Spare]:
     """The spare ones, and those of the guests that have not returned."""
     waiting = (one for guest in of(db, host_id).values() for one in guest.spares(guest.volumes))

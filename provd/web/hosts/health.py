@@ -208,7 +208,7 @@ def _what_is_left(db: Db, host: Host) -> str:
     vmids = sorted(vmid for name, vmid in leftovers.guests_set_aside(db) if name == host.hostname)
     if vmids and leftovers.steps(db, host.id) == set(map(leftovers.set_aside_step, vmids)):
         names = ", ".join(map(str, vmids))
-        return f"provd has disabled the replication of these guests, so that it overwrites no copy: {names}."
+        return f"provd has paused the replication of these guests, so that it overwrites no copy: {names}."
     return f"An operation has left unfinished steps on {host.hostname}."
 
 

@@ -118,7 +118,7 @@ async def test_guests_return_and_both_copies_stay_until_the_owner_chooses(tmp_pa
         assert (guest(world, 105).node, guest(world, 105).config["mp0"]) == ("pve3", FILMS)
         state = world.cluster.read()
         assert (guest(world, 104).status, state.ha_resources[0].state) == ("running", "started")
-        assert [(job.id, job.target, job.disable) for job in state.replication] == [("103-1", "pve2", False)]
+        assert [(job.id, job.target, job.disable) for job in state.replication] == [("103-0", "pve2", False)]
 
         dialog = await world.client.post(f"{HOST}/return?dry_run=true", json={}, headers={"X-Fragment": "1"})
         [old_root] = re.findall(rf'name="use_old" value="({ROOT}\d+)"', dialog.text)

@@ -108,7 +108,7 @@ async def test_a_replica_starts_before_the_replacement_only_if_that_is_safe(tmp_
         assert (moved.node, moved.status, list(moved.config)) == ("pve2", "running", ["scsi0"])
         assert (world.cluster.pve / "nodes/pve2/qemu-server/101.conf.before-replica").read_text() == before
         # The pool may have survived with newer data.
-        assert [job.disable for job in world.cluster.read().replication] == [True, False]
+        assert [(job.id, job.disable) for job in world.cluster.read().replication] == [("103-0", False)]
         [left] = (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]
         assert "101-0" in left["message"]
 
@@ -236,6 +236,6 @@ async def test_replication_does_not_overwrite_a_system_disk_that_may_have_surviv
             with world.cluster.edit() as state:  # HA also recovers a guest on a node without its disks.
                 state.guests[0].node, state.guests[0].lost = configured_on, ["local-zfs:vm-103-disk-0"]
         assert (await order(world, 103, "replica"))["outcome"] == "done"
-        assert world.cluster.read().replication[0].disable
+        assert all(job.disable and job.target != "pve3" for job in world.cluster.read().replication)
         [left] = (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]
-        assert "newer data on pve3" in left["message"]
+        assert "(103-0)" in left["message"]

@@ -9,7 +9,7 @@ import pytest
 
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.servers import server
-from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
+from deploy.lab.cluster.state import Guest, HaResource, Storage
 from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import faulty, held
@@ -110,23 +110,22 @@ async def test_a_failed_restore_goes_back_and_a_cancelled_rescue_can_be_continue
         assert not list(world.cluster.pve.glob("nodes/*/*/*.rescued-from-*"))
 
 
-async def test_a_failed_restore_says_how_to_enable_ha_and_replication_again(tmp_path):
+async def test_a_failed_restore_says_how_to_enable_ha_again(tmp_path):
     async with died_with(tmp_path, [container(100)], share("nas", [100])) as (world, machine):
         with world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="ct:100", node="pve3", state="error"))
-            state.replication.append(ReplicationJob(id="100-0", guest=100, source="pve3", target="pve2"))
         with faulty(world.members["pve1"].root, "pct", "restore*", "exit 1"):
             body = {"old_system_is_off": True, "guests": [{"vmid": 100, "target": "pve1"}]}
             body = (await world.call("POST", "/api/hosts/1/rescue?dry_run=true", body))["confirmation"]
             assert body["guests"][0]["storages"] == {"rootfs": "local-lvm"}
             ended = await world.until_over(await world.call("POST", "/api/hosts/1/rescue", body, expect=202))
         state = world.cluster.read()
-        assert (state.ha_resources[0].state, state.replication[0].disable) == ("disabled", True)
+        assert state.ha_resources[0].state == "disabled"
         await world.power_on_member(machine)
         for command in re.findall(r"`(.*?)`", ended["cause"]):
             assert run_program(world.members["pve1"].root, *command.split()) == 0
         state = world.cluster.read()
-        assert (state.ha_resources[0].state, state.replication[0].disable) == ("started", False)
+        assert state.ha_resources[0].state == "started"
         assert (running(world), guest(world, 100).node) == ({100}, "pve3")
 
 

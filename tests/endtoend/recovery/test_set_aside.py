@@ -2,6 +2,7 @@
 
 import re
 import shlex
+from functools import partial
 
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.programs import main as run_program
@@ -36,13 +37,14 @@ def data_on(world, node):
     return contents.read(world.cluster.read(), node, DISK)
 
 
-def follow(machine, advice):
+def give_up(world, machine, advice):
+    world.judge.data.accept_loss(103)
     program, *words = shlex.split(re.search(r"`(pvesr .*?)`", advice)[1])
     assert run_program(machine.root, program, *words) == 0
 
 
 async def test_the_newer_data_of_a_node_that_was_dead_outlives_each_operation(tmp_path):
-    async with cluster_with(tmp_path, 3, 2, members=1) as (world, [three, two], _):
+    async with cluster_with(tmp_path, 3, 2, members=1) as (world, [three, _], _):
         only_103(world)
         write(world, "pve3", "newer")
         await world.call("POST", f"{THREE}/snapshots")
@@ -61,20 +63,34 @@ async def test_the_newer_data_of_a_node_that_was_dead_outlives_each_operation(tm
             assert "the copy of guest 103 on pve3" in refusal["detail"]
 
         await world.power_on_member(three)
-        offer_updates(two.root, KERNEL)
-        refusal = await world.call("POST", f"{TWO}/update", {}, expect=409)
+        await world.when(
+            partial(world.call, "GET", f"{THREE}/leftovers"), lambda found: not found["leftovers"]
+        )
+        await run(world, f"{TWO}/maintenance")
+        assert (guest(world, 103).node, data_on(world, "pve3")) == ("pve3", f"data of {DISK}")
+        assert "newer" in [volume.data for volume in world.cluster.read().volumes.values()]
+
+
+async def test_the_replica_of_a_job_that_the_owner_has_disabled_outlives_each_operation(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [three], _):
+        only_103(world)
+        write(world, "pve2", "kept")
         with world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:103", node="pve2"))
-        forced = await world.call("POST", f"{TWO}/rebuild", {"force": "pve2", "drain": True}, expect=409)
+            state.guests[0].status, state.replication[0].disable = "running", True
+        offer_updates(three.root, KERNEL)
+        refusal = await world.call("POST", f"{THREE}/update", {}, expect=409)
+        with world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:103", node="pve3"))
+        forced = await world.call("POST", f"{THREE}/rebuild", {"force": "pve3", "drain": True}, expect=409)
         assert "if HA migrated the guest there" in forced["detail"]
-        await run(world, f"{TWO}/update", SHUT_DOWN)
-        assert (data_on(world, "pve3"), guest(world, 103).status) == ("newer", "running")
+        await run(world, f"{THREE}/update", SHUT_DOWN)
+        assert (data_on(world, "pve2"), guest(world, 103).status) == ("kept", "running")
 
         with world.cluster.edit() as state:
             state.ha_resources.clear()
-        follow(two, refusal["detail"])
-        await run(world, f"{TWO}/maintenance")
-        assert (guest(world, 103).node, data_on(world, "pve3")) == ("pve3", f"data of {DISK}")
+        give_up(world, three, refusal["detail"])
+        await run(world, f"{THREE}/maintenance")
+        assert (guest(world, 103).node, data_on(world, "pve2")) == ("pve2", f"data of {DISK}")
 
 
 async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_checks(tmp_path):
@@ -93,7 +109,7 @@ async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_c
         over = await world.until_over(operation)
         assert (over["outcome"], data_on(world, "pve1")) == ("failed", "kept")
 
-        follow(three, " ".join(over["advice"]))
+        give_up(world, three, " ".join(over["advice"]))
         async with held(
             [world.cluster.machine_root("pve1")], "ha-manager", "*node-maintenance?enable*"
         ) as reached:
@@ -106,7 +122,7 @@ async def test_ha_does_not_move_a_guest_along_a_job_that_is_disabled_after_the_c
         over = await world.until_over(await world.call("DELETE", f"{THREE}/maintenance", expect=202))
         assert (over["outcome"], world.cluster.read().ha_maintenance) == ("failed", ["pve3"])
         assert (guest(world, 103).node, data_on(world, "pve3")) == ("pve1", "kept")
-        follow(three, over["detail"])
+        give_up(world, three, over["detail"])
         await world.until_over(await world.call("DELETE", f"{THREE}/maintenance", expect=202))
         assert guest(world, 103).node == "pve3"
 
@@ -118,7 +134,7 @@ def prefer_pve3(world, state, *, failback):
         cluster.ha_rules = [HaRule(rule="home", nodes=["pve3:2", "pve2:1"], resources=["vm:103"])]
 
 
-async def test_ha_gets_no_chance_to_fail_back_to_the_copy(tmp_path):
+async def test_ha_may_prefer_the_dead_node_because_no_job_points_there(tmp_path):
     async with cluster_with(tmp_path, 3, members=2) as (world, [three], [host]):
         only_103(world)
         await world.call("POST", f"{THREE}/snapshots")
@@ -126,22 +142,11 @@ async def test_ha_gets_no_chance_to_fail_back_to_the_copy(tmp_path):
         three.replace_disk("nvme0n1", serial="NEWDISK1")
         prefer_pve3(world, "disabled", failback=True)
         await actions(world)
-        over = await order(world, 103, "replica")
-        assert (over["outcome"], guest(world, 103).status) == ("failed", "stopped")
-        assert "Failback" in over["detail"]
-        prefer_pve3(world, "disabled", failback=False)
-        assert (await order(world, 103, "start"))["outcome"] == "done"
-
-        prefer_pve3(world, "started", failback=True)
+        assert (await order(world, 103, "replica"))["outcome"] == "done"
+        assert (guest(world, 103).status, world.cluster.read().replication) == ("running", [])
         operation = await world.call("POST", f"{THREE}/replace", {"old_system_is_off": True}, expect=202)
-        over = await install(world, host, three, operation)
-        assert (over["outcome"], world.member_states().get("pve3")) == ("failed", None)
-        assert "Failback" in over["detail"]
-        prefer_pve3(world, "started", failback=False)
-        over = await world.until_over(await world.call("POST", f"{THREE}/rejoin", {}, expect=202))
-        assert over["outcome"] == "done"
-        await run(world, f"{THREE}/restart")
-        assert (world.cluster.read().ha_maintenance, guest(world, 103).node) == ([], "pve2")
+        assert (await install(world, host, three, operation))["outcome"] == "done"
+        assert [(job.target, job.disable) for job in world.cluster.read().replication] == [("pve3", False)]
 
 
 async def test_an_answer_about_disks_does_not_erase_a_pool_that_may_have_the_copy(tmp_path):

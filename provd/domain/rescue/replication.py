@@ -1,0 +1,103 @@
+"""Paused replication jobs, and the rule that tells an old volume from a mere replica."""
+
+from collections.abc import Collection
+from itertools import count
+from typing import Self
+
+from attrs import evolve, frozen
+
+from provd.domain.cluster.cluster import ReplicationJob
+from provd.domain.rescue.home import Line
+
+REPLICATION_SNAPSHOT = "__replicate_"
+"""A job deletes each volume of its guest that the guest does not use, if it has a snapshot of that job."""
+
+
+@frozen
+class ZfsSnapshot:
+    name: str
+    guid: str
+    """It is the same in each copy."""
+    written: int
+    """Bytes since the snapshot before it."""
+
+
+@frozen
+class Dataset:
+    name: str
+    used: int
+    written: int
+    """Bytes since its newest snapshot."""
+    snapshots: tuple[ZfsSnapshot, ...] = ()
+    """The oldest comes first."""
+
+    @property
+    def replication_snapshots(self) -> list[str]:
+        return [
+            snapshot.name for snapshot in self.snapshots if snapshot.name.startswith(REPLICATION_SNAPSHOT)
+        ]
+
+    def has_own_data(self, guids: Collection[str]) -> bool:
+        """Whether anything was written to it after the newest snapshot that has one of these GUIDs."""
+        written = self.written
+        for snapshot in reversed(self.snapshots):
+            if snapshot.guid in guids:
+                return written > 0
+            written += snapshot.written
+        return True
+
+
+@frozen(kw_only=True)
+class PausedJob:
+    id: str
+    target: str
+    was_enabled: bool
+    is_removed: bool = False
+    """provd has removed it, or is about to. Otherwise it is only disabled."""
+    options: tuple[Line, ...] = ()
+    """For `pvesr create-local-job`."""
+
+
+@frozen(kw_only=True)
+class PausedReplication:
+    """The undo for the jobs of one guest. It is saved before each change."""
+
+    vmid: int
+    disks: dict[str, str]
+    """The lines of its volumes before the pause. They say to which slot an old volume belongs."""
+    nodes: tuple[str, ...] = ()
+    """The ends of its jobs."""
+    jobs: tuple[PausedJob, ...] = ()
+
+    def job(self, job_id: str) -> PausedJob | None:
+        return next((job for job in self.jobs if job.id == job_id), None)
+
+    def with_job(self, job: PausedJob) -> Self:
+        return evolve(self, jobs=(*self.without_job(job.id).jobs, job))
+
+    def without_job(self, job_id: str) -> Self:
+        return evolve(self, jobs=tuple(job for job in self.jobs if job.id != job_id))
+
+    def following(self, guest_node: str, existing: Collection[ReplicationJob]) -> Self:
+        """Return the record with the targets that its jobs need now, after the guest or its jobs changed.
+
+        A removed job to the guest's own node turns around, as a real one does. A job that the owner has
+        deleted, or replaced with a new one, is left out.
+        """
+        targets = {job.id: job.target for job in existing if not job.removing}
+        taken_ids = {job.id for job in existing} | {job.id for job in self.jobs}
+        taken_nodes = {guest_node, *targets.values()}
+        jobs, missing = [], []
+        for job in self.jobs:
+            if job.id in targets and (not job.is_removed or targets[job.id] == job.target):
+                jobs.append(evolve(job, target=targets[job.id]))
+            elif job.is_removed:
+                missing.append(job)
+        for job in sorted(missing, key=lambda job: job.target in taken_nodes):
+            if free := [node for node in (job.target, *self.nodes) if node not in taken_nodes]:
+                unused = (name for number in count() if (name := f"{self.vmid}-{number}") not in taken_ids)
+                is_reused = any(other.id == job.id for other in existing)
+                jobs.append(evolve(job, id=next(unused) if is_reused else job.id, target=free[0]))
+                taken_ids.add(jobs[-1].id)
+                taken_nodes.add(free[0])
+        return evolve(self, jobs=tuple(sorted(jobs, key=lambda job: job.id)))

@@ -1,0 +1,283 @@
+"""Pauses the replication jobs that could overwrite an old volume, and resumes them once it is protected."""
+
+from collections import defaultdict
+from collections.abc import Collection, Sequence
+from functools import partial
+
+import trio
+from attrs import Factory, evolve, frozen
+
+from provd.cluster import replication
+from provd.cluster.changes import ClusterAdmin
+from provd.cluster.going_home import commands
+from provd.cluster.replace import remains
+from provd.cluster.replace.remains import StoredGuest
+from provd.cluster.status.guest_config import GuestConfig
+from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.cluster.cluster import ReplicationJob
+from provd.domain.errors import ClusterFailed, Conflict, SshFailed
+from provd.domain.hosts import Host
+from provd.domain.rescue.replication import PausedJob, PausedReplication
+from provd.operations.old_volumes.volumes import GuestVolumes, host_of, run_on_node
+from provd.preflight.replacement.witnesses import ClusterView
+from provd.store import hosts, leftovers
+from provd.store.cluster import paused_replication, rescued
+from provd.store.database import Db
+from provd.store.host_changes import Change, Fleet
+
+_HA_RECOVERS = ("started", "fence", "recovery")
+
+
+def unprotected(db: Db) -> dict[int, set[str]]:
+    """Return, for each guest, the nodes on which provd still has to look for old volumes, in lower case."""
+    nodes = defaultdict(set)
+    for vmid, paused in paused_replication.by_guest(db).items():
+        nodes[vmid] = {job.target.lower() for job in paused.jobs}
+    for hostname, vmid in leftovers.guests_set_aside(db):
+        nodes[vmid].add(hostname)
+    for hostname, vmid, volume in rescued.kept(db):
+        if not volume.is_protected:
+            nodes[vmid].add(hostname)
+    return dict(nodes)
+
+
+@frozen(eq=False)
+class ReplicationGuard:
+    """Its methods look before they act, can be repeated, and raise `ClusterFailed` and `SshFailed`."""
+
+    fleet: Fleet
+    admin: ClusterAdmin
+    _locks: defaultdict[int, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
+
+    async def pause(self, host: Host, guest: StoredGuest, job_ids: Collection[str]) -> None:
+        """Disable these jobs of the guest, and list that as an unfinished step of the host."""
+        async with self._locks[guest.vmid]:
+            existing = (await ClusterView.read(self.admin)).jobs_of(guest.vmid)
+            await self._follow(guest, existing)
+            if jobs := [job for job in existing if job.id in job_ids]:
+                await self.fleet.change(partial(_record_pause, host, guest, jobs))
+                await replication.set_enabled(self.admin, [job.id for job in jobs], enabled=False, avoid="")
+
+    async def check_jobs(self, view: ClusterView, *, to_online_nodes: bool = False) -> None:
+        """Pause each job that may point at newer data, whoever has moved its guest."""
+        jobs = [job for job in view.jobs or () if not job.removing]
+        suspects = [job for job in jobs if job.source not in view.online and _will_turn(view, job)]
+        asked = [job for job in jobs if to_online_nodes or job.target not in view.online]
+        for source in sorted({job.source for job in asked}.intersection(view.online)):
+            never_run = await self.admin.jobs_without_run(source)
+            suspects += [job for job in asked if job.id in never_run]
+        for vmid in sorted({job.guest for job in jobs}):
+            await self._adopt(view, vmid)
+            await self._pause_suspects(view, [job for job in suspects if job.guest == vmid])
+            if self._to_remove(view, vmid):
+                await self.remove_jobs(vmid)
+
+    async def remove_jobs(self, vmid: int, *, also_to: str = "") -> None:
+        """Remove the paused jobs to offline nodes, because a migration also runs a disabled job.
+
+        Only their entries go. All volumes and snapshots stay.
+        """
+        async with self._locks[vmid]:
+            if self._paused(vmid) is None:
+                return
+            view = await ClusterView.read(self.admin)
+            guest = await self._guest(view, vmid)
+            # A guest whose restore fails goes back to its dead node, and needs its jobs there.
+            if guest is None or guest.config.settings.get("lock") == "create":
+                return
+            run, paused = run_on_node(self.admin, guest.node), await self._follow(guest, view.jobs_of(vmid))
+            assert paused is not None
+            for job in self._to_remove(view, vmid, also_to):
+                options = await commands.read_job_options(run, job.id)
+                [before] = (record for record in paused.jobs if record.id == job.id)
+                paused = paused.with_job(evolve(before, is_removed=True, options=options))
+                await self.fleet.change(partial(_save, paused))
+                await remains.output_of(run, commands.remove_job_command(job.id))
+                await self._note(
+                    job.target, f"the replication job {job.id} to {job.target} is removed for now"
+                )
+
+    async def take_over(self, host: Host, guest: StoredGuest, job: PausedJob, former_node: str) -> None:
+        """Add a job that a return of 0.7.0 has removed to those that `resume` puts back."""
+        await self._adopt(await ClusterView.read(self.admin), guest.vmid)
+
+        def save(change: Change) -> None:
+            _record_pause(host, guest, (), change)
+            paused = paused_replication.by_guest(change.db)[guest.vmid]
+            _save(evolve(paused.with_job(job), nodes=(*paused.nodes, former_node)), change)
+
+        async with self._locks[guest.vmid]:
+            await self.fleet.change(save)
+
+    async def resume(self, vmid: int) -> dict[str, str]:
+        """Protect the guest's old volumes on the online nodes, and put its jobs to those nodes back.
+
+        Returns the error of each node on which that has failed.
+        """
+        if vmid not in self.fleet.store.read(unprotected):
+            return {}
+        await self._adopt(await ClusterView.read(self.admin), vmid)
+        async with self._locks[vmid]:
+            view = await ClusterView.read(self.admin)
+            guest, paused = await self._guest(view, vmid), self._paused(vmid)
+            if guest and (guest.node not in view.online or guest.config.settings.get("lock") == "create"):
+                return {}
+            if guest and (lock := guest.config.settings.get("lock", "")) not in ("", "suspended"):
+                raise ClusterFailed(f"guest {vmid} is locked ({lock})")
+            volumes = GuestVolumes(
+                fleet=self.fleet,
+                admin=self.admin,
+                vmid=vmid,
+                guest=guest,
+                former_disks=paused.disks if paused else {},
+                storages=await remains.read_storages(run_on_node(self.admin, view.online[0])),
+            )
+            if guest:
+                await self._follow(guest, view.jobs_of(vmid))
+            elif paused:
+                await self.fleet.change(partial(_save, evolve(paused, jobs=())))
+            if reason := await volumes.why_needed():
+                await self.fleet.change(partial(_describe, vmid, [reason], ()))
+                return {}
+            return await self._resume_on_online_nodes(view, volumes)
+
+    async def _resume_on_online_nodes(self, view: ClusterView, volumes: GuestVolumes) -> dict[str, str]:
+        waiting = self.fleet.store.read(unprotected).get(volumes.vmid, set())
+        reasons, errors, protected = [], {}, []
+        for node in (node for node in view.online if node.lower() in waiting):
+            try:
+                await volumes.protect(node)
+                protected.append(node.lower())
+                reasons.append(await self._put_back(view, volumes, node))
+            except (ClusterFailed, SshFailed, Conflict) as exc:
+                errors[node] = str(exc)
+        await self.fleet.change(partial(_describe, volumes.vmid, [*reasons, *errors.values()], protected))
+        return errors
+
+    async def _put_back(self, view: ClusterView, volumes: GuestVolumes, target: str) -> str:
+        """Enable or create the paused job to this node. Returns why it has to wait."""
+        paused, guest = self._paused(volumes.vmid), volumes.guest
+        job = next((job for job in paused.jobs if job.target == target), None) if paused else None
+        if paused is None or guest is None or job is None:
+            return ""
+        existing = next((other for other in view.jobs_of(guest.vmid) if other.id == job.id), None)
+        if existing is None or (existing.disabled and job.was_enabled):
+            if reason := await volumes.why_no_job(target):
+                return reason
+            command = commands.enable_job_command(job.id) if existing else commands.create_job_command(job)
+            await remains.output_of(run_on_node(self.admin, guest.node), command)
+            await self._note(target, f"the replication job {job.id} to {target} is back")
+        await self.fleet.change(partial(_save, paused.without_job(job.id)))
+        return ""
+
+    async def _pause_suspects(self, view: ClusterView, jobs: Sequence[ReplicationJob]) -> None:
+        """The jobs are of one guest. The unfinished step goes to an offline host, if they have one."""
+        paused = self._paused(jobs[0].guest) if jobs else None
+        jobs = [job for job in jobs if not (job.disabled and paused and paused.job(job.id))]
+        ends = [node for job in jobs for node in (job.target, job.source)]
+        for node in sorted(ends, key=lambda node: node in view.online):
+            if host := self.fleet.store.read(partial(host_of, node=node)):
+                if guest := await self._guest(view, jobs[0].guest):
+                    await self.pause(host, guest, [job.id for job in jobs])
+                return
+
+    async def _adopt(self, view: ClusterView, vmid: int) -> None:
+        """Until 0.7.0, provd disabled the jobs of a guest with an unfinished step, but without a record."""
+        async with self._locks[vmid]:
+            listed_on = self.fleet.store.read(partial(_listed_on, vmid=vmid))
+            if listed_on and self._paused(vmid) is None and (guest := await self._guest(view, vmid)):
+                jobs = [evolve(job, disabled=False) for job in view.jobs_of(vmid) if job.disabled]
+                await self.fleet.change(partial(_record_pause, listed_on[0], guest, jobs))
+
+    async def _follow(
+        self, guest: StoredGuest, existing: Sequence[ReplicationJob]
+    ) -> PausedReplication | None:
+        """Bring the record up to date with the guest's node and its jobs, and return it."""
+        if (before := self._paused(guest.vmid)) is None:
+            return None
+        if (paused := before.following(guest.node, existing)) != before:
+            await self.fleet.change(partial(_save, paused))
+        return paused
+
+    def _to_remove(self, view: ClusterView, vmid: int, also_to: str = "") -> list[ReplicationJob]:
+        paused, allowed = self._paused(vmid), set(view.online) - {also_to}
+        jobs = (job for job in view.jobs_of(vmid) if paused and paused.job(job.id))
+        return [job for job in jobs if job.source in view.online and job.target not in allowed]
+
+    def _paused(self, vmid: int) -> PausedReplication | None:
+        return self.fleet.store.read(paused_replication.by_guest).get(vmid)
+
+    async def _guest(self, view: ClusterView, vmid: int) -> StoredGuest | None:
+        if view.cluster is None or not view.cluster.quorate:
+            raise ClusterFailed("the cluster has no quorum")
+        return next(
+            iter(await remains.read_guests(run_on_node(self.admin, view.online[0]), "", [vmid])), None
+        )
+
+    async def _note(self, node: str, message: str) -> None:
+        host = self.fleet.store.read(partial(host_of, node=node))
+        host_id = host.id if host else None
+        await self.fleet.note(NewActivity(event=Event.CLUSTER_REPLICATION, message=message, host_id=host_id))
+
+
+def _will_turn(view: ClusterView, job: ReplicationJob) -> bool:
+    """Whether HA is about to start a replica. A node that was fenced can be back seconds after that."""
+    service = view.service(job.guest)
+    return service is not None and service.state in _HA_RECOVERS
+
+
+def _listed_on(db: Db, vmid: int) -> list[Host]:
+    return [hosts.named(db, name) for name, guest in sorted(leftovers.guests_set_aside(db)) if guest == vmid]
+
+
+def _record_pause(host: Host, guest: StoredGuest, jobs: Sequence[ReplicationJob], change: Change) -> None:
+    db, vmid = change.db, guest.vmid
+    before = paused_replication.by_guest(db).get(vmid)
+    settings = rescue.settings if (rescue := rescued.of(db, host.id).get(vmid)) else guest.config.settings
+    disks = {volume.key: settings[volume.key] for volume in GuestConfig(settings, False).volumes()}
+    paused = before or PausedReplication(vmid=vmid, disks=disks)
+    ends = {node for job in jobs for node in (job.source, job.target)}
+    paused = evolve(paused, nodes=tuple(sorted(ends.union(paused.nodes))))
+    for job in jobs:
+        if paused.job(job.id) is None:
+            was_enabled = not job.disabled or job.id in leftovers.suspended_jobs(db)
+            paused = paused.with_job(PausedJob(id=job.id, target=job.target, was_enabled=was_enabled))
+    paused_replication.put(db, paused)
+    message = _message(paused, host, ())
+    leftovers.set_aside(db, host.id, vmid, [job.id for job in jobs], message)
+    if paused != before:
+        change.note(
+            NewActivity(
+                event=Event.CLUSTER_REPLICATION, message=message, level=Level.WARNING, host_id=host.id
+            )
+        )
+
+
+def _save(paused: PausedReplication, change: Change) -> None:
+    paused_replication.put(change.db, paused)
+
+
+def _describe(vmid: int, reasons: Sequence[str], protected: Collection[str], change: Change) -> None:
+    """Update the guest's unfinished steps, or resolve them."""
+    db, step = change.db, leftovers.set_aside_step(vmid)
+    if (paused := paused_replication.by_guest(db).get(vmid)) is None:
+        return
+    for host in _listed_on(db, vmid):
+        if paused.jobs or host.hostname not in protected:
+            leftovers.put(db, host.id, step, _message(paused, host, reasons))
+        else:
+            leftovers.resolve(db, host.id, step)
+    if not paused.jobs and not _listed_on(db, vmid):
+        paused_replication.forget(db, vmid)
+
+
+def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> str:
+    if jobs := ", ".join(job.id for job in paused.jobs):
+        text = (
+            f"provd has paused the replication of guest {paused.vmid} ({jobs}), so that it overwrites no "
+            "newer data. Each job comes back by itself when both of its nodes are online and the old "
+            "volumes are safe."
+        )
+    else:
+        text = f"{host.hostname} may have newer data of guest {paused.vmid}. provd looks when it is online."
+    return " ".join([text, *(f"It has to wait: {reason.removesuffix('.')}." for reason in reasons if reason)])

@@ -1,0 +1,109 @@
+"""The background jobs that protect old volumes, also after HA or the owner has moved a guest."""
+
+from datetime import timedelta
+from functools import partial
+
+from attrs import define, field
+
+from provd.domain.duties import Duty, Record
+from provd.domain.health import Contact
+from provd.operations.old_volumes.guard import ReplicationGuard, unprotected
+from provd.preflight.replacement.witnesses import ClusterView
+from provd.store import operations
+from provd.store.cluster import node_readings
+from provd.store.database import Store
+from provd.store.duties.excuses import cluster_excuse, member_excuse
+from provd.store.duties.roster import Assignment
+
+_ON_THE_CLUSTER = partial(
+    Duty,
+    advice="Make sure that provd can log in to the nodes, and that their storages work.",
+    label="Check the cluster",
+    command="provd cluster check",
+    href="/cluster",
+)
+JOBS = _ON_THE_CLUSTER(
+    name="replication_jobs",
+    done="checked that no replication job overwrites newer data",
+    every=timedelta(hours=1),
+    retry=timedelta(minutes=1),
+    overdue_after=timedelta(hours=3),
+)
+VOLUMES = _ON_THE_CLUSTER(
+    name="volume_protection",
+    done="protected the old volumes of guest {subject}",
+    every=timedelta(minutes=10),
+    retry=timedelta(minutes=1),
+    overdue_after=timedelta(hours=1),
+    can_accept=True,
+)
+
+
+@define(eq=False)
+class OldVolumeWatch:
+    guard: ReplicationGuard
+    _tried_with: frozenset[str] | None = field(init=False, default=None)
+    """The nodes that were online at the last look at the jobs."""
+    _checked_with: frozenset[str] | None = field(init=False, default=None)
+    """The same for the last look that succeeded."""
+    _has_jobs: bool = field(init=False, default=False)
+    _visited: dict[str, frozenset[str]] = field(init=False, factory=dict)
+    """For each guest, the nodes that were online at the last attempt."""
+
+    @property
+    def assignments(self) -> list[Assignment]:
+        no_cluster = partial(cluster_excuse, self._store)
+        return [
+            Assignment(JOBS, self._check_jobs, self._clusters, no_cluster, self._are_jobs_due, pause=10),
+            Assignment(VOLUMES, self._protect, self._guests, self._excuse, self._is_due, pause=5, at_once=1),
+        ]
+
+    @property
+    def _store(self) -> Store:
+        return self.guard.fleet.store
+
+    def _nodes(self, *contacts: Contact) -> frozenset[str]:
+        readings = self._store.read_cached(node_readings.everyone)
+        return frozenset(name for name, reading in readings.items() if reading.contact in contacts)
+
+    def _clusters(self) -> list[str]:
+        return [""] if self.guard.admin.key is not None and len(self._nodes(*Contact)) > 1 else []
+
+    def _are_jobs_due(self, _subject: str, _record: Record) -> bool:
+        online = self._nodes(Contact.ONLINE)
+        is_whole = self._nodes(Contact.ONLINE, Contact.UNLISTED) == self._nodes(*Contact)
+        return online != self._tried_with or (self._has_jobs and not is_whole)
+
+    async def _check_jobs(self, _subject: str) -> None:
+        """A node can have returned before provd has seen that its guests were taken."""
+        online = self._tried_with = self._nodes(Contact.ONLINE)
+        self._has_jobs = bool(await self.guard.admin.replication_jobs(None, avoid=""))
+        if self._has_jobs:
+            view = await ClusterView.read(self.guard.admin)
+            if view.cluster is None or not view.cluster.quorate:  # No guest can move, and no job can run.
+                return
+            await self.guard.fleet.authority.require()
+            await self.guard.check_jobs(view, to_online_nodes=online != self._checked_with)
+        self._checked_with = online
+
+    def _guests(self) -> list[str]:
+        guests = list(map(str, self._store.read_cached(unprotected))) if self.guard.admin.key else []
+        self._visited = {guest: nodes for guest, nodes in self._visited.items() if guest in guests}
+        return guests
+
+    def _excuse(self, guest: str) -> str:
+        """An operation can still need a replica under its name."""
+        nodes = self._store.read_cached(unprotected).get(int(guest), set())
+        if any(operation.hostname in nodes for operation in self._store.read_cached(operations.active)):
+            self._visited.pop(guest, None)
+            return "an operation runs on a node that has its volumes"
+        is_offline = nodes and all(member_excuse(self._store, node) for node in nodes)
+        return "its volumes are on nodes that are not online" if is_offline else ""
+
+    def _is_due(self, guest: str, _record: Record) -> bool:
+        return self._visited.get(guest) != self._nodes(Contact.ONLINE)
+
+    async def _protect(self, guest: str) -> str:
+        self._visited[guest] = self._nodes(Contact.ONLINE)
+        await self.guard.fleet.authority.require()
+        return "; ".join((await self.guard.resume(int(guest))).values())

@@ -1,0 +1,44 @@
+"""Which copy is an old volume, and where a removed replication job comes back."""
+
+import pytest
+
+from provd.domain.cluster.cluster import ReplicationJob
+from provd.domain.rescue.replication import Dataset, PausedJob, PausedReplication, ZfsSnapshot
+
+
+@pytest.mark.parametrize(
+    ("snapshots", "written", "expected"),
+    [
+        ({"common": 9}, 0, False),
+        ({"common": 9}, 1, True),
+        ({"older": 9, "common": 9, "hourly": 0}, 0, False),
+        ({"common": 9, "hourly": 1}, 0, True),
+        ({"unrelated": 0}, 0, True),
+        ({}, 0, True),
+    ],
+)
+def test_only_writes_after_the_last_common_snapshot_make_an_old_volume(snapshots, written, expected):
+    history = tuple(ZfsSnapshot(name, name, size) for name, size in snapshots.items())
+    assert Dataset("tank/vm-100-disk-0", 1, written, history).has_own_data({"common"}) == expected
+
+
+@pytest.mark.parametrize(
+    ("node", "existing", "expected"),
+    [
+        ("pve2", {"100-0": "pve1"}, {"100-0": "pve1", "100-1": "pve3"}),
+        ("pve3", {"100-0": "pve1"}, {"100-0": "pve1", "100-1": "pve2"}),
+        ("pve3", {"100-0": "pve2"}, {"100-0": "pve2", "100-1": "pve1"}),
+        ("pve2", {}, {"100-1": "pve3"}),
+        ("pve2", {"100-0": "pve1", "100-1": "pve3"}, {"100-0": "pve1", "100-1": "pve3"}),
+        ("pve2", {"100-0": "pve1", "100-1": "pve4"}, {"100-0": "pve1", "100-2": "pve3"}),
+        ("pve2", {"100-0": "pve1", "100-7": "pve3"}, {"100-0": "pve1"}),
+    ],
+)
+def test_paused_jobs_follow_the_guest_and_the_changes_of_the_owner(node, existing, expected):
+    jobs = (
+        PausedJob(id="100-0", target="pve1", was_enabled=True),
+        PausedJob(id="100-1", target="pve3", was_enabled=True, is_removed=True),
+    )
+    paused = PausedReplication(vmid=100, disks={}, nodes=("pve1", "pve2", "pve3"), jobs=jobs)
+    now = [ReplicationJob(id=job, guest=100, source=node, target=target) for job, target in existing.items()]
+    assert {job.id: job.target for job in paused.following(node, now).jobs} == expected

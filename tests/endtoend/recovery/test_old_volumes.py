@@ -1,0 +1,271 @@
+"""What a guest wrote after its last replication outlives each job and migration. The judge checks that."""
+
+import re
+from contextlib import asynccontextmanager
+from functools import partial
+
+import pytest
+import trio
+
+from deploy.lab.cluster import contents, ha, transfers
+from deploy.lab.cluster.programs import main as run_program
+from deploy.lab.cluster.state import Guest, HaResource, ReplicationJob, Storage
+from deploy.lab.machine.data_disks import Kind, write_data
+from deploy.lab.machine.hardware import gpu_node
+from deploy.lab.runtime import true_time, wait_for_change
+from endtoend.command import provd
+from endtoend.recovery.faulty_programs import faulty
+from endtoend.recovery.test_last_node import install
+from endtoend.updates.small_clusters import run
+from endtoend.world import open_world
+
+HOST, DISK = "/api/hosts/1", "tank:vm-100-disk-0"
+
+
+class Replicated:
+    """VM 100 runs on pve3, and is replicated to pve1 and then to pve2."""
+
+    def __init__(self, world, machine):
+        self.world, self.machine = world, machine
+
+    @property
+    def guest(self):
+        return self.world.cluster.read().guests[0]
+
+    @property
+    def data(self):
+        return contents.read(self.world.cluster.read(), self.guest.node, contents.named(self.guest)["scsi0"])
+
+    @property
+    def targets(self):
+        """Whether the job to each node is enabled."""
+        return {job.target: not job.disable for job in self.world.cluster.read().replication}
+
+    def write(self, data):
+        with self.world.cluster.edit() as state:
+            contents.write(state, self.guest.node, contents.named(self.guest)["scsi0"], data)
+
+    def type(self, line):
+        """Run a command on the node of the guest, and return its exit status."""
+        return run_program(self.world.cluster.machine_root(self.guest.node), *line.split())
+
+    def run_jobs(self):
+        """The owner enables and runs each job."""
+        for job in self.world.cluster.read().replication:
+            self.type(f"pvesr enable {job.id}")
+            self.type(f"pvesr schedule-now {job.id}")
+
+    def migrate(self, node):
+        for line in ("qm shutdown 100", f"qm migrate 100 {node}", "qm start 100"):
+            assert self.type(line) == 0
+        self.run_jobs()
+
+    async def provd(self, line, status=0):
+        done = await provd(*line.split(), config=self.world.lab.configuration)
+        assert done.status == status, done.out + done.err
+        return done.out
+
+    async def die(self):
+        await self.world.call("POST", f"{HOST}/snapshots")
+        self.write("newest")
+        await self.world.power_off(self.machine)
+
+    async def rescue(self):
+        await self.provd("host rescue pve3 --old-system-is-off -y --wait")
+        self.write("after the rescue")
+
+    def take_over(self, node):
+        """As HA does, or the owner with `mv`."""
+        with self.world.cluster.edit() as state:
+            ha.move_guest(state, 100, node)
+        self.write("after the rescue")
+
+    async def until_targets(self, **targets):
+        with trio.fail_after(self.world.patience):
+            while self.targets != targets:
+                await wait_for_change(0.2)
+
+    async def until_nothing_is_left(self):
+        unfinished = partial(self.world.call, "GET", f"{HOST}/leftovers")
+        await self.world.when(unfinished, lambda found: not found["leftovers"])
+
+    async def use_old(self):
+        await self.provd("host volumes pve3 --use-old 100 -y --wait")
+        assert (self.data, self.guest.status) == ("newest", "running")
+        self.migrate("pve1")
+        assert self.data == "newest"
+
+
+@asynccontextmanager
+async def replicated(directory):
+    async with open_world(directory, members=2, trusted=True) as world:
+        lab = Replicated(
+            world, world.member_machine(3, disks=gpu_node("02:00:00:00:01:03", "127.0.0.1").disks)
+        )
+        write_data(lab.machine, "sda", Kind.ZFS, "tank")
+        with world.cluster.edit() as state:
+            state.storages += [
+                Storage(storage="tank", type="zfspool"),
+                Storage(storage="nas", type="nfs", content="backup", shared=True),
+            ]
+            state.guests.append(
+                Guest(vmid=100, node="pve3", config={"scsi0": f"{DISK},size=1G", "onboot": "1"})
+            )
+            state.replication += [
+                ReplicationJob(id=f"100-{number}", guest=100, source="pve3", target=f"pve{number + 1}")
+                for number in (0, 1)
+            ]
+        for number, age in enumerate((600, 300)):
+            lab.write(f"replicated to pve{number + 1}")
+            with world.cluster.edit() as state:
+                transfers.replicate(state, state.guests[0], state.replication[number], true_time() - age)
+                contents.describe(state)
+        await world.start()
+        await world.register_member(lab.machine)
+        for number in (1, 2):
+            await world.register(world.machine(number + 10), hostname=f"pve{number}")
+        await world.power_on_member(lab.machine)
+        yield lab
+
+
+@pytest.mark.parametrize("source", ["replica", "backup"])
+async def test_an_old_volume_outlives_the_return_and_the_next_reboot(tmp_path, source):
+    async with replicated(tmp_path) as lab:
+        if source == "backup":
+            lab.write("backed up")
+            assert lab.type("vzdump 100 --storage nas --compress zstd") == 0
+        await lab.die()
+        await lab.rescue()
+        await lab.world.power_on_member(lab.machine)
+        await lab.provd("host return pve3 -y --wait")
+        lab.run_jobs()
+        await run(lab.world, f"{HOST}/restart")
+        for node in ("pve1", "pve2", "pve3"):
+            lab.migrate(node)
+        assert (lab.data, lab.targets) == ("after the rescue", {"pve1": True, "pve2": True})
+        await lab.use_old()
+
+
+async def test_the_owner_may_run_each_job_and_migrate_as_soon_as_the_node_is_back(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        await lab.rescue()
+        await lab.world.power_on_member(lab.machine)
+        lab.run_jobs()
+        lab.migrate("pve3")
+        await lab.until_nothing_is_left()
+        assert lab.targets == {"pve1": True, "pve2": True}
+        for node in ("pve1", "pve2", "pve3"):
+            lab.migrate(node)
+        await lab.provd("host return pve3 -y --wait")
+        await lab.use_old()
+
+
+async def test_a_replacement_keeps_the_disk_of_a_guest_that_the_owner_has_moved(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        lab.machine.replace_disk("nvme0n1", serial="NEWDISK")
+        lab.take_over("pve2")
+        body = {"old_system_is_off": True, "accept_untested": ["replication"]}
+        operation = await lab.world.call("POST", f"{HOST}/replace", body, expect=202)
+        assert (await install(lab.world, {"id": 1}, lab.machine, operation))["outcome"] == "done"
+        lab.run_jobs()
+        await lab.until_nothing_is_left()
+        lab.migrate("pve3")
+        await lab.use_old()
+
+
+@pytest.mark.parametrize("node", ["pve1", "pve2"])
+async def test_ha_starts_a_replica_and_the_node_comes_back_without_any_operation(tmp_path, node):
+    """If HA chooses the older replica, the newer one is kept too."""
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        await lab.die()
+        await lab.until_targets(pve1=False, pve2=False)
+        lab.take_over(node)
+        [third] = {"pve1", "pve2"} - {node}
+        await lab.until_targets(**{third: True})
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.clear()
+        lab.run_jobs()
+        assert ("vm-100-disk-0" in await lab.provd(f"host volumes {third}")) == (third == "pve2")
+        await lab.world.restart_killed()
+        await lab.world.power_on_member(lab.machine)
+        lab.run_jobs()
+        await lab.until_nothing_is_left()
+        assert lab.targets == {third: True, "pve3": True}
+        lab.migrate("pve3")
+        await lab.use_old()
+
+
+async def test_a_node_that_returns_before_ha_acts_keeps_its_jobs_and_replicas(tmp_path):
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+            state.replication[0].disable = True
+        await lab.die()
+        await lab.until_targets(pve1=False, pve2=False)
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_nothing_is_left()
+        after = lab.world.cluster.read()
+        assert (after.replication, after.volumes.keys()) == (state.replication, state.volumes.keys())
+
+
+@pytest.mark.simulated
+async def test_the_advice_of_the_forecast_keeps_the_old_volume(tmp_path, simulation):
+    async with replicated(tmp_path) as lab:
+        assert lab.type("pvesr delete 100-0") == 0
+        await lab.die()
+        await lab.rescue()
+        await simulation.skip(9 * 86400)
+        await lab.world.power_on_member(lab.machine)
+        forecast = await lab.world.call("POST", "/api/recovery/check", {"host": "pve2"})
+        assert forecast["gaps"]
+        for line in re.findall(r"pvesr [\w -]+", str(forecast)):
+            lab.type(line)
+        await lab.provd("host return pve3 -y --wait")
+        await lab.use_old()
+
+
+async def test_a_job_waits_for_room_beside_the_old_volume(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        await lab.rescue()
+        with lab.world.cluster.edit() as state:
+            contents.storage_of(state, DISK).free["pve3"] = 1 << 20
+        await lab.world.power_on_member(lab.machine)
+        unfinished = partial(lab.world.call, "GET", f"{HOST}/leftovers")
+        await lab.world.when(unfinished, lambda found: "lacks 1.0 GiB for a new replica" in str(found))
+        assert lab.targets == {"pve1": True}
+        with lab.world.cluster.edit() as state:
+            contents.storage_of(state, DISK).free.clear()
+        await lab.provd("host return pve3 -y --wait")
+        assert lab.targets == {"pve1": True, "pve2": True}
+
+
+async def test_the_old_volume_is_offered_if_the_second_node_dies_too(tmp_path):
+    async with replicated(tmp_path) as lab:
+        assert lab.type("pvesr delete 100-0") == 0
+        await lab.die()
+        await lab.rescue()
+        await lab.world.member_down("pve2")
+        await lab.world.power_on_member(lab.machine)
+        await lab.provd("host rescue pve2 --old-system-is-off -y --wait")
+        assert (lab.guest.node, lab.data) == ("pve3", "newest")
+        await lab.world.member_up("pve2")
+        await lab.until_targets(pve2=True)
+        lab.run_jobs()
+        assert "vm-100-disk-0" in await lab.provd("host volumes pve2")
+
+
+async def test_after_a_failed_restore_the_jobs_come_back_with_the_node(tmp_path):
+    async with replicated(tmp_path) as lab:
+        assert lab.type("vzdump 100 --storage nas --compress zstd") == 0
+        await lab.die()
+        with faulty(lab.world.members["pve1"].root, "qm", "create*", "exit 1"):
+            await lab.provd("host rescue pve3 --target 100=pve1 --old-system-is-off -y --wait", status=1)
+        assert lab.targets == {"pve1": False, "pve2": False}
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_nothing_is_left()
+        assert (lab.data, lab.targets) == ("newest", {"pve1": True, "pve2": True})
