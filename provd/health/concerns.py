@@ -165,6 +165,7 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
     for report in troubled:
         if report.host is None or report.host.state is not State.FAILED:
             yield _of_node(report)
+    yield from _of_outdated_moves(reports)
     away = {one.health.status for one in reports if one.reading.contact is not Contact.ONLINE}
     readings = [one.reading for one in reports]
     misses_votes = any(not one.quorate for one in readings) and away & {Status.OFFLINE, Status.MAINTENANCE}
@@ -182,6 +183,22 @@ def of_nodes(reports: Collection[NodeReport]) -> Iterator[Finding]:
         yield Concern(name="quorum", message=message, action=action, is_urgent=True, event=event)
     elif readings and not any(one.contact is Contact.ONLINE and one.quorate for one in readings):
         yield Unseen(name="quorum")
+
+
+def _of_outdated_moves(reports: Collection[NodeReport]) -> Iterator[Finding]:
+    for report in reports:
+        if report.host is None or not report.has_outdated_move:
+            continue
+        if report.reading.contact is not Contact.ONLINE:  # Its absence is the concern then.
+            yield Unseen(name="outdated_move", subject=report.name)
+            continue
+        action = on_page(report.host, "Go back to the old disk", "move")
+        yield Concern(
+            name="outdated_move",
+            message=f"{report.name} runs again, so its prepared move is outdated.",
+            action=evolve(action, command=f"{action.command} --back"),
+            host=report.host,
+        )
 
 
 def _despite_maintenance(report: NodeReport) -> NodeReport:

@@ -25,7 +25,7 @@ def thought_off(db: Db) -> Waiting:
 
 def running_again(waiting: Waiting, found: Poll) -> Iterator[NewActivity]:
     for name, (host_id, move) in waiting.items():
-        if found.contact(name) is Contact.ONLINE:
+        if found.contact(name) in (Contact.ONLINE, Contact.CUT_OFF):
             yield NewActivity(
                 event=Event.MOVE_OUTDATED,
                 level=Level.WARNING,

@@ -14,7 +14,15 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import Kind
 from provd.store import hosts, leftovers, operations
-from provd.store.cluster import guest_progress, maintenance, node_readings, replacements, snapshots, updates
+from provd.store.cluster import (
+    guest_progress,
+    maintenance,
+    moves,
+    node_readings,
+    replacements,
+    snapshots,
+    updates,
+)
 from provd.store.database import Db, now
 
 _FOR_A_NODE_THAT_IS_OFF = (Kind.REPLACE, Kind.DECOMMISSION, Kind.WIPE)
@@ -37,6 +45,7 @@ class NodeReport:
     """Only if it holds a newer one back."""
     saved_at: datetime | None = None
     """When its saved settings were last known to be current."""
+    has_outdated_move: bool = False
     was_rescued: bool = False
     """Since it went offline, a rescue has brought up each guest for which it had a target."""
 
@@ -62,16 +71,25 @@ def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState
             and reading.contact is not Contact.ONLINE
             and replacements.LOCKED_OUT in leftovers.steps(db, host.id)
         )
+        # A node that has run since its move was prepared has started its guests again.
+        is_missed = (
+            host is not None and reading.contact is not Contact.ONLINE and _has_outdated_move(db, host)
+        )
         state = NodeState(
             name=name,
             reading=evolve(reading, is_locked_out=is_locked_out),
             operation=operation,
             may_go_down=name in changing or is_taken or is_given_up,
-            in_maintenance=name in emptied,
+            in_maintenance=name in emptied and not is_missed,
             is_moving=name in emptied and host is not None and maintenance.waits_for_hardware(db, host.id),
         )
         found[name] = state, host
     return found
+
+
+def _has_outdated_move(db: Db, host: Host) -> bool:
+    move = moves.of(db, host.id)
+    return move is not None and move.has_run_again and maintenance.waits_for_hardware(db, host.id)
 
 
 def _was_erased(db: Db, host: Host) -> bool:
@@ -103,6 +121,7 @@ def _report(db: Db, state: NodeState, host: Host | None) -> NodeReport:
         needs_restart=pending is not None and bool(pending.restart_expected),
         pinned_kernel=pending.next_kernel if pending is not None and pending.pin else None,
         saved_at=max(readable, default=None),
+        has_outdated_move=_has_outdated_move(db, host),
         was_rescued=_was_rescued(db, host, state.reading.away_since),
     )
 

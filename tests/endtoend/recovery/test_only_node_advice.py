@@ -2,6 +2,7 @@
 
 import json
 import re
+from functools import partial
 
 import trio
 
@@ -63,7 +64,12 @@ async def test_it_goes_back_and_moves_with_its_guest_even_with_the_option_cluste
         write(world, "newer than the backup")
         await world.call("POST", "/api/cluster")
         await until(lambda: world.rows("SELECT 1 FROM activity WHERE event = 'move.outdated'"))
+        status = partial(provd, "status", config=world.lab.configuration)
+        assert "move is outdated" in " ".join((await status()).out.split())
         await world.power_off(machine)
+        for _ in range(2):
+            await world.call("POST", "/api/cluster")
+        assert "pve2 does not answer" in (await status()).out
         [back] = commands((await dry_run(world, f"{path}/replace"))[1]["move"])
         await world.power_on_member(machine)
         await follow(world, *back, "--wait")
