@@ -17,6 +17,7 @@ from provd.domain.forecast.marks import guests_in
 from provd.domain.forecast.result import NodeForecast
 from provd.domain.hosts import Host
 from provd.domain.machines.power import PowerState
+from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import age, duration, listed
 from provd.preflight.replacement.old_machine import OldMachines
 from provd.preflight.replacement.outage import Outage, known_servers
@@ -44,6 +45,8 @@ class LastNode:
     """Those that a power driver reports as on."""
     passed_over: str = ""
     """Why the newest configuration is not used, as a sentence."""
+    newer: ClusterFiles | None = None
+    """The newest configuration, if the owner has chosen an older one."""
     forecasts: Sequence[NodeForecast] = ()
 
 
@@ -71,9 +74,36 @@ async def read_last_node(
             running=await machines.running(addresses),
             powered=[one.hostname for one in others if (await machines.power_of(one))[0] is PowerState.ON],
             passed_over=passed_over,
+            newer=await _newer_files(old_system, snapshot) if snapshot.id == wanted else None,
             forecasts=list(read(forecasts.everyone).values()),
         )
     return None
+
+
+async def _newer_files(old_system: OldSystem, chosen: Snapshot) -> ClusterFiles | None:
+    for _, snapshot in old_system.store.read(lambda db: _candidates(db, None)):
+        if snapshot.id == chosen.id:
+            break
+        if (files := await open_cluster_files(old_system, snapshot)) is not None:
+            return files
+    return None
+
+
+def _dropped(chosen: ClusterFiles, newer: ClusterFiles) -> Iterator[str]:
+    """Name the guests, disks and storages that only the newer configuration has in their present place."""
+    old_guests = {guest.vmid: guest for guest in chosen.guests}
+    for guest in newer.guests:
+        label = f"{'CT' if guest.kind == 'lxc' else 'VM'} {guest.vmid}"
+        label += f" ({guest.name})" if guest.name else ""
+        old = old_guests.get(guest.vmid)
+        if old is None or old.kind != guest.kind or old.config.is_of(guest.config) is False:
+            yield label
+        elif old.node != guest.node:
+            yield f"the move of {label} to {guest.node}"
+        else:
+            old_disks = {disk.name for disk in old.disks}
+            yield from (f"{disk.name} of {label}" for disk in guest.disks if disk.name not in old_disks)
+    yield from (f"the storage {name}" for name in sorted(newer.storages.keys() - chosen.storages.keys()))
 
 
 def _why_not(snapshot: Snapshot, files: ClusterFiles | None, host: Host) -> str:
@@ -148,6 +178,14 @@ def configuration(last: LastNode, at: datetime) -> Check:
     if last.passed_over:
         advice = "If you override this check, all later changes are lost, such as new guests."
         return blocked("cluster configuration", f"{message} {last.passed_over}", advice=advice)
+    if last.newer is not None and (dropped := ", ".join(map(one_line, _dropped(last.files, last.newer)))):
+        advice = (
+            "Use the newest saved settings, and get older files afterwards: see `provd manual saved-files`. "
+            "If you override this check, all later changes of the configuration are lost."
+        )
+        return blocked(
+            "cluster configuration", f"{message} Unlike the newest, it lacks {dropped}.", advice=advice
+        )
     if held := " ".join(held_back(last.files)):
         return warning("cluster configuration", f"{message} {held}", advice="The host's page reminds you.")
     return ok("cluster configuration", message, f"from the saved settings {last.revival.snapshot_id}")

@@ -195,3 +195,23 @@ async def test_an_old_machine_that_returns_ends_the_replacement_and_can_stay(tmp
         kept = await world.host(host)
         assert (kept["state"], kept["mac"]) == ("ready", old.mac)
         await world.call("POST", f"{path}/snapshots")
+
+
+async def test_older_saved_settings_drop_no_guest_unnamed(tmp_path):
+    async with cluster_of(tmp_path, 2) as (world, [machine], [host]):
+        path = f"/api/hosts/{host['id']}"
+        for vmid in (101, 102):
+            add_container(world, vmid, "pve2")
+        await world.call("POST", f"{path}/snapshots")
+        [(older,)] = world.rows("SELECT max(id) FROM snapshots")
+        add_container(world, 103, "pve2")
+        with world.cluster.edit() as state:
+            state.guests[1].config["mp5"] = "local-lvm:vm-102-disk-5,mp=/srv,size=1G"
+        await world.call("POST", f"{path}/snapshots")
+        await destroy(world, machine)
+
+        plan = await world.call("POST", f"{path}/replace?dry_run=true", {**WORD, "snapshot": older})
+        assert (blockers(plan), plan["overridable"]) == ({"cluster configuration"}, True)
+        [message] = (check["message"] for check in plan["checks"] if check["result"] == "blocked")
+        assert ("101" in message, "vm-102-disk-5" in message, "CT 103" in message) == (False, True, True)
+        assert not blockers(await world.call("POST", f"{path}/replace?dry_run=true", WORD))
