@@ -1,16 +1,20 @@
 """Reads what works on a member, so that provd can tell what an update or a restart has broken."""
 
+import re
 from importlib.resources import files
 
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.roles import FUNCTIONS
 from provd.domain.cluster.updates import Running, StopTask
+from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.system.ssh import Completed
 from provd.updates.commands import HEAD
 from provd.updates.replies import named_facts
 
 _SCRIPT = files(__package__).joinpath("running.sh").read_text()
+
+AUDIT_COMMAND = shell(HEAD + "dpkg --audit || [ $? = 1 ]")
 
 
 def running_command() -> str:
@@ -34,3 +38,10 @@ def parse_running(done: Completed) -> Running:
         stops=tuple(StopTask(int(guest) if guest.isdecimal() else None, upid) for guest, _, upid in stops),
         unread=texts("unread"),
     )
+
+
+def parse_unfinished(done: Completed) -> list[str]:
+    """Return the packages that `AUDIT_COMMAND` lists. Raises `ClusterFailed`."""
+    if done.exit_status != 0:
+        raise ClusterFailed(f"dpkg --audit failed: {done.last_lines}")
+    return [one_line(name) for name in re.findall(r"(?m)^ (\S+)", done.stdout)]

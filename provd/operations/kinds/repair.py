@@ -1,5 +1,7 @@
 """Operations on a running member: one applies its whole profile again, one resolves its leftovers."""
 
+from collections.abc import Iterator
+
 from attrs import evolve
 
 from provd.cluster.access import ClusterAccess
@@ -28,7 +30,7 @@ from provd.operations.steps.farewell import move
 from provd.operations.steps.servers import internet, order
 from provd.operations.steps.sit_out import bring_back
 from provd.operations.steps.step import Step
-from provd.operations.steps.update import fencing, shutdown
+from provd.operations.steps.update import fencing, shutdown, verify
 from provd.store import leftovers
 from provd.store.host_changes import Change
 
@@ -115,6 +117,15 @@ def _if_owed(step: Step) -> Step:
     return evolve(step, when=lambda it: any(one.name in it.owed for one in causes))
 
 
+def _repair_steps() -> Iterator[Step]:
+    """Yield the repairs, with a verification of the node before any guest migrates back to it."""
+    returning = {guests.END_MAINTENANCE.name, guests.RETURN_GUESTS.name}
+    for step in REPAIRS:
+        if step.name == guests.END_MAINTENANCE.name:
+            yield evolve(verify.VERIFY_MEMBER, when=lambda situation: bool(returning & situation.owed))
+        yield _if_owed(step)
+
+
 def _if_whole(step: Step) -> Step:
     return evolve(step, when=lambda it: step.when(it) and not it.options.only_repository)
 
@@ -127,7 +138,7 @@ PROFILE = Definition(
 )
 
 REPAIR = Definition(
-    phases=[Phase(State.READY, "Repair", [set_up.LOG_IN, *map(_if_owed, REPAIRS)])],
+    phases=[Phase(State.READY, "Repair", [set_up.LOG_IN, *_repair_steps()])],
     on_start=_start_repair,
     strict=True,
 )

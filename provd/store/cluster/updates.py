@@ -10,6 +10,8 @@ from provd.domain.cluster.updates import Running, UpdateReport, Updates
 from provd.domain.hosts import HostId, OperationId
 from provd.store.database import Db, moment, timestamp
 
+INSTALL_STEP = "install_updates"
+
 
 @frozen(kw_only=True)
 class Progress:

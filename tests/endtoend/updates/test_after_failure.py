@@ -1,10 +1,15 @@
 """What a failed or cancelled restart leaves behind does no harm later."""
 
+import pytest
 import trio
 
+from deploy.lab.cluster import services
+from deploy.lab.cluster.machine import Machine
 from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.machine import packages
 from deploy.lab.machine.machine import Phase
 from endtoend.cluster.test_members import cluster_with
+from endtoend.recovery.faulty_programs import faulty
 from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, cluster_of, moments, run, running, with_gpu
 from endtoend.world import patch_daemons
@@ -88,3 +93,24 @@ async def test_a_member_that_cannot_run_its_services_stays_in_maintenance(tmp_pa
         assert "stays in HA maintenance" in over["cause"]
         assert world.cluster.read().ha_maintenance == ["pve3"]
         assert ("end_maintenance",) in world.rows("SELECT step FROM leftovers")
+
+
+@pytest.mark.simulated
+async def test_a_repair_returns_no_guest_to_a_node_that_its_update_has_broken(tmp_path):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+        world.patience, path = 900, f"/api/hosts/{host['id']}"
+        with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve3"))
+        changes = [("proxmox-kernel-7.0.99-1-pve-signed", "", "7.0.99-1"), ("broken-tool", "1", "2")]
+        packages.offer_updates(machine.root, changes)
+        await run(world, f"{path}/update", outcome="failed")
+
+        services.stop(Machine(machine.root), "pvedaemon")
+        assert "pvedaemon" in (await run(world, f"{path}/repair", outcome="failed"))["cause"]
+        services.start(Machine(machine.root), "pvedaemon")
+        with faulty(machine.root, "dpkg", "--audit", "echo ' broken-tool  a tool'; exit"):
+            assert "broken-tool" in (await run(world, f"{path}/repair", outcome="failed"))["cause"]
+        assert world.cluster.read().guests[0].node != "pve3"
+
+        await run(world, f"{path}/repair")
+        assert world.cluster.read().guests[0].node == "pve3"

@@ -216,7 +216,7 @@ def _on_cancel(context: Context) -> Iterator[str]:
 CHECK_UPDATES = Step(name="check_updates", title="Check the updates", do=_check, keeps_login=True)
 DOWNLOAD_UPDATES = Step(name="download_updates", title="Download the updates", do=_download, keeps_login=True)
 INSTALL_UPDATES = Step(
-    name="install_updates",
+    name=updates.INSTALL_STEP,
     title="Install the updates",
     do=_install,
     is_irreversible=True,

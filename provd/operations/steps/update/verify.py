@@ -9,12 +9,18 @@ from provd.cluster.join.join import wait_for_certificate
 from provd.domain.activity import Event
 from provd.domain.cluster.updates import Running
 from provd.domain.errors import ClusterFailed, DeadlinePassed
+from provd.domain.hosts import HostId
+from provd.domain.operations import Kind, Outcome
 from provd.domain.text.wording import duration, listed
 from provd.operations.steps.autostart import START_SECONDS
 from provd.operations.steps.context import Context, restart_of
 from provd.operations.steps.step import Step
+from provd.store import operations, steps
+from provd.store.cluster import updates
+from provd.store.database import Db
 from provd.system.polling import Pauses
-from provd.updates.running import parse_running, running_command
+from provd.updates.checks import FINISH_PACKAGES
+from provd.updates.running import AUDIT_COMMAND, parse_running, parse_unfinished, running_command
 
 POLL_SECONDS = 3.0
 SETTLE_SECONDS = 300.0
@@ -67,6 +73,21 @@ async def _problem(context: Context, before: Running | None, change: str) -> str
     return f"this worked before {change}: {listed(lost, 20)}" if lost else ""
 
 
+def _has_update_failed(db: Db, host_id: HostId) -> bool:
+    last_update = steps.last_planned(db, host_id, updates.INSTALL_STEP)
+    return last_update is not None and operations.get(db, last_update).outcome is not Outcome.DONE
+
+
+async def _require_finished_packages(context: Context) -> None:
+    """Refuse to give guests to a node on which a failed update has left packages half installed."""
+    is_return = context.operation.kind in (Kind.REPAIR, Kind.RETURN)
+    if not is_return or not context.fleet.store.read(lambda db: _has_update_failed(db, context.host_id)):
+        return
+    if unfinished := parse_unfinished(await context.ask(AUDIT_COMMAND)):
+        message = f"dpkg has not finished {listed(unfinished)} on {context.node}, so its guests stay away."
+        raise ClusterFailed(message, advice=[FINISH_PACKAGES, "Then try again."])
+
+
 async def _verify(context: Context) -> None:
     node, admin = context.node, context.services.admin
     progress = context.update_progress
@@ -93,6 +114,7 @@ async def _verify(context: Context) -> None:
             f"{node} does not work as a node after {duration(SETTLE_SECONDS)}: {problem}.",
             advice=[f"Look at `journalctl -b` on {node}. The next attempt takes it as it is then."],
         )
+    await _require_finished_packages(context)
     entry = (await admin.cluster(None, avoid=context.witness)).node(node)
     if context.witness and entry is not None and entry.address is not None:
         compare = partial(admin.compare_certificate, node, entry.address, None)
