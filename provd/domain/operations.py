@@ -296,6 +296,8 @@ class OperationOptions:
     guest_orders: GuestOrders | None = None
     stay_behind: tuple[GuestProgress, ...] = ()
     """The guests that a rescue cannot bring up, although the owner has not left them out."""
+    already_running: tuple[GuestProgress, ...] = ()
+    """The guests that the owner wants started, and that run already."""
     return_orders: ReturnOrders | None = None
     selftest: SelftestOrder | None = None
     qdevice: bool = False

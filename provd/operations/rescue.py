@@ -1,22 +1,27 @@
 """Plans the rescue of a dead member's guests, and starts it. Its step is in `kinds/guests.py`."""
 
+from contextlib import suppress
+from functools import partial
+
 from attrs import evolve, frozen
 
+from provd.cluster.replace import remains
 from provd.domain.checks import impossible
 from provd.domain.cluster.guest_progress import GuestProgress, GuestStage
 from provd.domain.cluster.guest_tasks import GuestAction, GuestOrders
-from provd.domain.errors import Conflict
+from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.domain.hosts import Host, HostId
 from provd.domain.operations import Kind, Operation, OperationOptions
 from provd.domain.rescue.plan import GuestChoice, RescuePlan, RescueRequest
 from provd.operations.guest_tasks.task_list import known_guests, record
 from provd.operations.runner import Operations
+from provd.operations.steps.context import ASK_SECONDS
 from provd.preflight.preflight import BlockedByChecks
 from provd.preflight.rescue.collect import RescueReader
 from provd.preflight.rescue.decide import decide
 from provd.preflight.rescue.facts import RescueFacts
 from provd.store import hosts, operations
-from provd.store.cluster import rescued
+from provd.store.cluster import guest_tasks, rescued
 from provd.store.host_changes import Change, Fleet
 
 
@@ -44,7 +49,8 @@ class Rescues:
         moved = [one for one in orders.guests if one.target or one.action is GuestAction.RESCUE]
         plain = tuple(evolve(one, storages={}, after=()) for one in orders.guests if one not in moved)
         if not moved:
-            options = OperationOptions(guest_orders=evolve(orders, guests=plain))
+            running = await self._already_running(host_id, orders)
+            options = OperationOptions(guest_orders=evolve(orders, guests=plain), already_running=running)
             return await self.operations.start(host_id, Kind.GUESTS, by, options)
         request = RescueRequest(
             guests=tuple(
@@ -67,6 +73,18 @@ class Rescues:
                 planned[one.vmid], start=one.start or one.action is not GuestAction.RESTORE
             )
         return await self._start(host_id, facts, plan, evolve(orders, guests=(*planned.values(), *plain)), by)
+
+    async def _already_running(self, host_id: HostId, orders: GuestOrders) -> tuple[GuestProgress, ...]:
+        """Find the guests to start that are not on the list, and that their node reports as running."""
+        listed = {task.vmid for task in self.fleet.store.read(lambda db: guest_tasks.of(db, host_id))}
+        unlisted = {order.vmid for order in orders.guests if order.action is GuestAction.START} - listed
+        admin, running = self.reader.old_system.admin, []
+        with suppress(ClusterFailed, SshFailed):  # The operation refuses the others.
+            for guest in await remains.read_guests(admin.run, "", sorted(unlisted)) if unlisted else ():
+                run = partial(admin.ask, guest.node, seconds=ASK_SECONDS)
+                if await remains.is_running(run, guest.kind, guest.vmid):
+                    running.append(GuestProgress(guest.vmid, GuestStage.DONE, guest.node))
+        return tuple(running)
 
     async def _facts(self, host_id: HostId, request: RescueRequest) -> RescueFacts:
         known = self.fleet.store.read(lambda db: {*known_guests(db, host_id), *rescued.of(db, host_id)})

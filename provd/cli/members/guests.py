@@ -63,9 +63,15 @@ def guests(
         _print_list(listed, found["hostname"], output)
         return
     tasks = {one["vmid"]: one for one in listed["guests"]}
-    if unlisted := sorted(actions.keys() - tasks.keys()):
+    if unlisted := sorted({*restore, *from_replica} - tasks.keys()):
         raise Failed(f"Guest {unlisted[0]} is not on the list of {found['hostname']}")
-    orders = [_order(tasks[vmid], action, vmid in start, accept_missing) for vmid, action in actions.items()]
+    # The daemon accepts the start of an unlisted guest if that runs already.
+    orders = [
+        _order(tasks[vmid], action, vmid in start, accept_missing)
+        if vmid in tasks
+        else {"vmid": vmid, "action": action}
+        for vmid, action in actions.items()
+    ]
     if restore or from_replica:
         click.echo("\n".join(_line(tasks[vmid]) for vmid in (*restore, *from_replica)), err=True)
         confirm("These guests continue from the state of their copy. Continue?", yes)

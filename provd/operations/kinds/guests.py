@@ -30,7 +30,9 @@ def _start(
         raise Invalid("name at least one guest, and each only once", "guests")
     findings = {one.vmid: one.finding for one in guest_tasks.of(change.db, host.id)}
     receiving = guest_progress.receiving(change.db)
-    for order in orders.guests:
+    running = {guest.vmid for guest in options.already_running}
+    pending = [order for order in orders.guests if order.vmid not in running]
+    for order in pending:
         if not order.target:
             _require_offered(host, order, findings.get(order.vmid))
         elif order.action is GuestAction.RESTORE and order.target.lower() in receiving:
@@ -39,8 +41,8 @@ def _start(
                 f"or choose another node for guest {order.vmid}"
             )
     guest_tasks.put_orders(change.db, operation.id, orders)
-    waiting = (GuestProgress(one.vmid, GuestStage.WAITING, one.target) for one in orders.guests)
-    guest_progress.put(change.db, operation.id, *waiting, *options.stay_behind)
+    waiting = (GuestProgress(one.vmid, GuestStage.WAITING, one.target) for one in pending)
+    guest_progress.put(change.db, operation.id, *waiting, *options.already_running, *options.stay_behind)
     chosen = ", ".join(f"{one.vmid} ({one.action})" for one in orders.guests)
     work = f"starts or restores these guests: {chosen}" if chosen else "lowers the expected votes"
     message = f"{operation.started_by} {work}"
