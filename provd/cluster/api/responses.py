@@ -6,7 +6,9 @@ error. Only the status code says what failed: the messages differ between releas
 `asked` is the member and the path of the request, for messages.
 """
 
+import re
 from collections.abc import Mapping
+from contextlib import suppress
 from typing import Any, TypeVar
 
 from provd.domain.errors import ClusterFailed, Invalid
@@ -36,9 +38,19 @@ class MemberRefused(ClusterFailed):
 
 
 def parse_line(value: object, _: object) -> str:
-    if not isinstance(value, str) or not value.isprintable():
-        raise Invalid("must be one line of printable text")
-    return value
+    """Decode one line of text, and escape what is not printable.
+
+    Proxmox VE sends each byte of a configuration file as one character. An editor writes UTF-8 there, and the
+    API writes Latin-1.
+    """
+    if not isinstance(value, str) or re.search(r"[\n\ud800-\udfff]", value):
+        raise Invalid("must be one line of text")
+    text = value
+    with suppress(UnicodeError):
+        text = value.encode("latin-1").decode()
+    if text.isprintable():
+        return text
+    return "".join(char if char.isprintable() else char.encode("unicode_escape").decode() for char in text)
 
 
 def parse_number(value: object, _: object) -> int:
