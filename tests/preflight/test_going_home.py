@@ -101,3 +101,11 @@ def test_a_volume_takes_a_way_that_proxmox_ve_can_go(now, working, status, way):
     )
     found, it = route.routed(asked, guest, there, home, [], {("pve1", "nas"): 1})
     assert (None if found.obstacle else (it.hops | it.mapped, route.moves(guest, there, home, it))) == way
+
+
+@pytest.mark.parametrize("absent", [frozenset(), frozenset({"/srv/\x1b[2J"})])
+def test_the_plan_escapes_control_characters_of_a_path(absent):
+    line = "mp1", "/srv/\x1b[2J,mp=/mnt/\x07"
+    found = given(line, stored(), absent=absent)
+    assert "".join([*found.notes, *found.lacks]).isprintable()
+    assert [*found.lines, *found.waiting] == [line]

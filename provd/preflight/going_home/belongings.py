@@ -11,6 +11,7 @@ from provd.cluster.replace.remains import StorageDefinition, StoredGuest
 from provd.cluster.status.guest_config import GuestConfig
 from provd.domain.rescue.home import Line, OldVolume, RescuedGuest, Spare
 from provd.domain.rescue.names import is_dated
+from provd.domain.text.untrusted_json import one_line
 
 CLOCKS_DIFFER = timedelta(minutes=5)
 
@@ -131,7 +132,11 @@ def belongings(guest: RescuedGuest, stored: StoredGuest, home: Home) -> Belongin
             found.returned.append(key)
             found.notes.append(f"It gets {title} back{f' as {slot}' if slot != key else ''}.")
             found.notes += _cautions(line, home)
-    return found
+    return evolve(found, lacks=_escaped(found.lacks), notes=_escaped(found.notes))
+
+
+def _escaped(sentences: list[str]) -> list[str]:
+    return [one_line(sentence, 2000) for sentence in sentences]
 
 
 def swapped(spares: Collection[Spare], stored: StoredGuest) -> list[Line]:
