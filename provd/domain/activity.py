@@ -100,6 +100,8 @@ class Event(StrEnum):
     """The database may be out of date: an operator has to resume or cancel it."""
     OPERATION_RESUMED = "operation.resumed"
     REPAIR_STARTED = "operation.repair_started"
+    OPERATION_STALLED = "operation.stalled"
+    """A restore or a backup makes no progress."""
     OPERATION_WAITS = "operation.waits"
     """Another operation changes the cluster, or the cluster cannot take a change now."""
     REBUILD_OVERRIDDEN = "rebuild.overridden"

@@ -56,6 +56,7 @@ def run(monkeypatch):
             return schedule.Job(rank, one, AsyncMock(bring=bring, start=start))
 
         monkeypatch.setattr(schedule, "wait_until_answers", wait_until_answers)
+        monkeypatch.setattr(schedule, "run_on_member", AsyncMock(side_effect=ClusterFailed("no answer")))
         context = AsyncMock()
         context.fleet.store.read = lambda _: []
         view = SimpleNamespace(service=lambda _: None, jobs_of=lambda _: [])

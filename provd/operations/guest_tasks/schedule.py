@@ -5,7 +5,8 @@ nothing can wait in a circle.
 """
 
 from collections import defaultdict
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Iterable, Iterator, Mapping, Sequence
+from contextlib import AsyncExitStack, asynccontextmanager
 from functools import partial
 
 import trio
@@ -13,6 +14,7 @@ from attrs import Factory, define, frozen
 
 from provd.cluster.replace.moves import UnfinishedMove
 from provd.cluster.servers.answers import wait_until_answers
+from provd.cluster.transfer_progress import restore_probe
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.guest_progress import NOT_STARTED, GuestProgress, GuestStage
 from provd.domain.cluster.guest_tasks import GuestAction, GuestOrder
@@ -22,6 +24,7 @@ from provd.operations.guest_tasks import ha, left_disabled, unfinished
 from provd.operations.guest_tasks.actions import GuestActions
 from provd.operations.guest_tasks.looks import Looks, run_on_member
 from provd.operations.steps.context import Context
+from provd.operations.steps.stalls import reporting_stall
 from provd.preflight.replacement.witnesses import each
 from provd.store.cluster import guest_progress
 from provd.system.turns import Turns
@@ -43,7 +46,7 @@ async def carry_out(
             for rank, order in enumerate(in_order(wanted, looks.first.servers))
         }
         problems = await Schedule(context, looks, jobs, interrupted).run()
-    left = await unfinished.settle_all(context)
+    left = await unfinished.settle_all(context, waits_for={order.vmid for order in wanted})
     return [*problems, left] if left else problems
 
 
@@ -120,14 +123,15 @@ class Schedule:
         order, actions = job.order, job.actions
         node = order.target or self.context.node
         if (move := self.interrupted.get(order.vmid)) is not None:
-            async with self._restores[move.target].take(job.rank):
+            async with self._restore_turn(job, move.target):
                 await actions.show(
                     GuestStage.RESTORING, move.target, "waiting for the end of its earlier restore"
                 )
                 await unfinished.settle(self.context, move)
         await self._wait_for_ha(job)
         await self._wait_for_data(job, node)
-        async with (self._restores if await self._may_restore(job) else self._starts)[node].take(job.rank):
+        may_restore = await self._may_restore(job)
+        async with self._restore_turn(job, node) if may_restore else self._starts[node].take(job.rank):
             look = await actions.bring()
         if not order.starts or look.found.guest.is_template:
             if order.target:
@@ -140,6 +144,16 @@ class Schedule:
             node = await actions.start(look)
         job.tried.set()
         await actions.show(GuestStage.DONE, node, await self._wait_for_own_answer(job, node))
+
+    @asynccontextmanager
+    async def _restore_turn(self, job: Job, node: str) -> AsyncIterator[None]:
+        """Let the node restore only this guest, until the block ends or the restore stalls."""
+        vmid, run = job.order.vmid, partial(run_on_member, self.context, node)
+        title = f"the restore of guest {vmid} on {node}"
+        async with AsyncExitStack() as turn:
+            await turn.enter_async_context(self._restores[node].take(job.rank))
+            async with reporting_stall(self.context, run, restore_probe(vmid), title, turn.aclose):
+                yield
 
     @property
     def _servers(self) -> Servers:

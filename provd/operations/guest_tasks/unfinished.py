@@ -1,6 +1,7 @@
 """Returns a guest to the node with its old disks if its restore on another member has not succeeded."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
+from contextlib import suppress
 from functools import partial
 
 import trio
@@ -8,12 +9,13 @@ import trio
 from provd.cluster.replace import moves
 from provd.cluster.replace.moves import UnfinishedMove
 from provd.cluster.replace.remains import output_of
+from provd.cluster.transfer_progress import read_progress, restore_probe
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, Incomplete, SshFailed
 from provd.operations.going_home.record import forget_move
 from provd.operations.guest_tasks.looks import run_on_member
 from provd.operations.guest_tasks.restore import left_volumes
-from provd.operations.steps.context import Context
+from provd.operations.steps.context import ASK_SECONDS, Context
 from provd.operations.steps.step import Step, Undo
 from provd.preflight.replacement.witnesses import each
 from provd.store.cluster import guest_tasks
@@ -62,10 +64,26 @@ async def report_notes(context: Context, vmid: int, notes: Sequence[str]) -> Non
         await context.report(Event.GUEST_WITHOUT_DISKS, f"guest {vmid}: {note}", Level.WARNING)
 
 
-async def settle_all(context: Context) -> str:
-    """Returns what is left."""
+async def _is_restoring(context: Context, move: UnfinishedMove) -> bool:
+    with suppress(ClusterFailed, SshFailed):  # `settle` deals with a target that does not answer.
+        run = partial(context.services.admin.ask, move.target, seconds=ASK_SECONDS)
+        return await read_progress(run, restore_probe(move.guest.vmid)) is not None
+    return False
+
+
+async def settle_all(context: Context, *, waits_for: Collection[int] | None = None) -> str:
+    """Clean up after all interrupted restores, and return what has failed.
+
+    With `waits_for`, the running restores of other guests are left alone, and stay an unfinished step.
+    """
+    running = []
 
     async def attempt(move: UnfinishedMove) -> str:
+        if waits_for is not None and move.guest.vmid not in waits_for and await _is_restoring(context, move):
+            running.append(move)
+            message = f"the earlier restore of guest {move.guest.vmid} still runs on {move.target}"
+            await context.report(Event.GUEST_STAYS, message, Level.WARNING)
+            return ""
         try:
             await settle(context, move)
         except (ClusterFailed, SshFailed) as exc:
@@ -78,14 +96,16 @@ async def settle_all(context: Context) -> str:
         left = "; ".join(filter(None, await each(attempt, await read(context))))
     except (ClusterFailed, SshFailed) as exc:
         return f"provd could not look for unfinished restores: {exc}"
-    if not left:
+    if not left and not running:
         await context.resolve(SETTLE_RESCUE.name)
     return left
 
 
 async def _repair(context: Context) -> None:
-    if left := await settle_all(context):
+    if left := await settle_all(context, waits_for=()):
         raise Incomplete(left)
+    if context.owes(SETTLE_RESCUE.name):
+        raise Incomplete("a restore still runs. Wait for its end or stop its task, and repair the host again")
 
 
 async def _undo(context: Context) -> None:

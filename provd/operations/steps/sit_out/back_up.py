@@ -9,12 +9,14 @@ from attrs import evolve
 from provd.cluster.final_backup import commands
 from provd.cluster.replace import offers, remains
 from provd.cluster.replace.remains import Run, StoredGuest
+from provd.cluster.transfer_progress import BACKUP_PROBE
 from provd.domain.activity import Event, Level
 from provd.domain.cluster.sit_out import SitOut, Sitter, backups_that_stay
 from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
 from provd.domain.hosts import OperationId
 from provd.operations.guest_tasks.looks import run_on_member
 from provd.operations.steps.context import Context
+from provd.operations.steps.stalls import reporting_stall
 from provd.operations.steps.step import Situation, Step, Undo
 from provd.operations.steps.update import shutdown
 from provd.store import operations
@@ -87,7 +89,8 @@ async def _back_up(context: Context, sitter: Sitter) -> None:
     await _save(context, evolve(sitter, backup=""))
     await context.report(Event.OPERATION_WAITS, f"backing up guest {sitter.label} to {plan.storage}")
     attempt = sha256(f"{context.run_name} {last_start}".encode()).hexdigest()[:16]
-    volume = await commands.back_up(context.run, guest, sitter.erased, plan.storage, attempt)
+    async with reporting_stall(context, context.ask, BACKUP_PROBE, f"the backup of guest {sitter.label}"):
+        volume = await commands.back_up(context.run, guest, sitter.erased, plan.storage, attempt)
     await context.report(Event.OPERATION_WAITS, f"verifying {volume} on {plan.reader}")
     await commands.require_complete(_reader(context), guest, sitter.erased, volume)
     await commands.read_through(_reader(context), volume)

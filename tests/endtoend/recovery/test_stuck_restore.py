@@ -1,0 +1,40 @@
+"""A restore that hangs keeps no other guest down."""
+
+import pytest
+
+from endtoend.recovery.faulty_programs import held
+from endtoend.recovery.test_guest_tasks import guest
+from endtoend.recovery.test_rescue_path import container, died_with, owed, rescue, share, until_stages
+from endtoend.updates.small_clusters import run
+
+pytestmark = pytest.mark.simulated
+
+
+async def test_a_rescue_does_not_wait_for_a_restore_that_it_leaves_out(tmp_path):
+    async with died_with(tmp_path, [container(100), container(101)], share("nas", [100, 101])) as (world, _):
+        async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
+            first = await rescue(world, {100: "pve1", 101: "pve1"})
+            await restoring()
+            await world.call("POST", f"/api/operations/{first['id']}/cancel")
+            body = {
+                "old_system_is_off": True,
+                "leave_out": [100],
+                "guests": [{"vmid": 101, "target": "pve2"}],
+            }
+            second = await run(world, "/api/hosts/1/rescue", body)
+            assert "restore of guest 100 still runs on pve1" in " ".join(await world.messages(second))
+            assert "settle_rescue" in await owed(world)
+        assert (await world.until_over(await rescue(world, {100: "pve1"})))["outcome"] == "done"
+        assert "settle_rescue" not in await owed(world)
+
+
+async def test_a_restore_without_progress_is_reported_and_lets_the_next_one_begin(tmp_path):
+    async with died_with(tmp_path, [container(100), container(101)], share("nas", [100, 101])) as (world, _):
+        world.patience = 1500
+        async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
+            operation = await rescue(world, {100: "pve1", 101: "pve1"})
+            await restoring()
+            await until_stages(world, operation, {100: "restoring", 101: "done"})
+            assert (await world.events(operation)).count("operation.stalled") == 1
+        assert (await world.until_over(operation))["outcome"] == "done"
+        assert guest(world, 100).node == "pve1"
