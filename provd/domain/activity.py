@@ -181,6 +181,8 @@ class Event(StrEnum):
     """A pool or RAID has lost a disk."""
     NODE_WHOLE = "node.whole"
     """None is degraded any more."""
+    NODE_SIGN_OF_LIFE = "node.sign_of_life"
+    """It has run during a rescue or replacement, which ends the confirmation that it is off."""
     NODE_SEEN = "node.seen"
     """Any other change of what provd sees of a node."""
     SNAPSHOT_SAVED = "snapshot.saved"

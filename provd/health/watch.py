@@ -30,7 +30,7 @@ from provd.health.moves import running_again, thought_off
 from provd.health.servers.recorder import ServerRecorder
 from provd.health.visits import NodeVisits, Update
 from provd.store import operations
-from provd.store.cluster import accounts, members, node_readings
+from provd.store.cluster import accounts, members, node_readings, signs_of_life
 from provd.store.cluster.members import RememberedMember
 from provd.store.database import Db, now
 from provd.store.host_changes import Change, Fleet
@@ -178,11 +178,15 @@ class NodeWatch:
             before = read(lambda db: nodes.states(db, node_readings.everyone(db)))
             excused = {name for name, (state, _) in before.items() if state.is_expected_away}
             moving = self.fleet.store.read_cached(thought_off)
+            watched = self.fleet.store.read_cached(signs_of_life.watched)
             found = await poll(self.connection, self._last_status if is_routine and self._is_calm() else None)
             if found.best is None and any([await self._accept_certificate(one) for one in found.renewed]):
                 found = await poll(self.connection)
             for note in running_again(moving, found):
                 self.fleet.note_soon(note)
+            for operation, contacts in watched:
+                if found.contact(operation.hostname) in contacts:
+                    self.fleet.note_soon(signs_of_life.new_record(operation))
             self._last_status = found.best.status if found.best is not None else None
             known = [one.name.lower() for one in self.connection.known.listed_last()]
             decide = partial(_after_poll, found=found, known=known, excused=excused, at=now())

@@ -7,6 +7,7 @@ from contract.scratch import until
 from provd.absence.replies import parse_votes, votes_command
 from provd.cluster.leave.commands import expected_command, stop_corosync_command
 from provd.cluster.replace.corosync_key import reload_command
+from provd.cluster.replace.heartbeat import read_heartbeat_age
 from provd.cluster.status.fencing import Fencing, read_fencing
 from provd.cluster.status.survey import survey
 from provd.domain.cluster.quorum import RESET_VOTES, regain_command
@@ -61,6 +62,8 @@ async def test_a_last_node_changes_nothing_until_its_votes_are_lowered(pve, scra
         await until_spare(pve, spare)
     with pytest.raises(ClusterFailed):
         await votes(three)
+    assert await read_heartbeat_age(one.run, three.name) < 300
+    assert await read_heartbeat_age(one.run, "no-such-node") is None
     assert "no quorum" in await one.refusal(f"qm create {scratch.vmid}")
 
     await one.output(expected_command(1))

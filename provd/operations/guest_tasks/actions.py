@@ -21,10 +21,11 @@ from provd.domain.cluster.guest_tasks import GuestAction, GuestOrder
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.text.untrusted_json import one_line
 from provd.operations.going_home.record import remember_home, restore_record
-from provd.operations.guest_tasks import ha, unfinished, word
+from provd.operations.guest_tasks import ha, unfinished
 from provd.operations.guest_tasks.looks import Look, Looks, run_on_member
 from provd.operations.guest_tasks.planned import require_planned_age
 from provd.operations.guest_tasks.restore import restore, settle
+from provd.operations.steps import confirmation
 from provd.operations.steps.context import Context
 from provd.preflight.replacement.checks import is_dead
 from provd.store import leftovers
@@ -73,6 +74,7 @@ class GuestActions:
                 tasks = context.fleet.store.read(lambda db: guest_tasks.of(db, context.host_id, guest.vmid))
                 self._require_consent([key for one in tasks for key in one.came_without])
             await self._require_needs(look.stored, node)
+            await self._require_home_off(look)
             if (service := self._service(look)) is not None:
                 node = await ha.start(self.looks, service, node)
             else:
@@ -105,7 +107,34 @@ class GuestActions:
         return None if service and service.state == "ignored" and service.sid in taken else service
 
     async def _look(self) -> Look:
-        return await self.looks.at(self.order)
+        look = await self.looks.at(self.order)
+        await self._notice_return(look)
+        return look
+
+    @property
+    def _leaves_dead_node(self) -> bool:
+        was_offline = self.context.node not in self.looks.first.view.online
+        return bool(self.order.target) or (self.order.action is GuestAction.REPLICA and was_offline)
+
+    async def _notice_return(self, look: Look) -> None:
+        if self._leaves_dead_node and self.context.node in look.view.online:
+            await confirmation.record_sign_of_life(self.context)
+
+    async def _require_home_off(self, look: Look) -> None:
+        """Refuse to start a moved guest whose node has run again: it may have newer data, or run it."""
+        await self._notice_return(look)
+        if self._leaves_dead_node and (reason := await confirmation.why_ended(self.context)):
+            home, node = self.context.host.hostname, look.stored.node
+            old_disks = (
+                f"To use its newer disks on {home}, run `provd host return {home}`, and then see "
+                f"`provd host volumes {home}`. "
+            )
+            raise ClusterFailed(
+                f"it is on {node}, but provd has not started it. {reason} "
+                f"{'' if self.order.action is GuestAction.START else old_disks}"
+                f"To start it on {node}, make sure that {home} does not run it, and run "
+                f"`provd host guests {home} --start {self.order.vmid}`"
+            )
 
     async def _rescue(self, look: Look) -> Look:
         """HA, the old node or an earlier attempt may have done some of it since the plan."""
@@ -325,9 +354,12 @@ class GuestActions:
             raise ClusterFailed(
                 f"it is on {guest.node}, which is offline too. Rescue the guests of that node"
             )
-        read = context.fleet.store.read
-        is_off = self.declared_off and read(lambda db: word.has_stayed_away(db, context.operation))
-        dead = is_dead(guest.node, cluster.node(guest.node), life, declared_off=is_off, other_machine=False)
+        member = cluster.node(guest.node)
+        if life.answers or (member is not None and member.online):
+            await confirmation.record_sign_of_life(context)
+        elif reason := await confirmation.why_ended(context):
+            raise ClusterFailed(f"{reason} Switch it off, and confirm that again")
+        dead = is_dead(guest.node, member, life, declared_off=self.declared_off, other_machine=False)
         if dead.blocks:
             raise ClusterFailed(f"{dead.message} {dead.advice}")
         if (service := look.view.service(guest.vmid)) is not None and service.state == ha.FROZEN:

@@ -10,9 +10,10 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import Operation, OperationOptions
 from provd.domain.text.wording import capitalized
-from provd.operations.guest_tasks import unfinished, word
+from provd.operations.guest_tasks import unfinished
 from provd.operations.guest_tasks.schedule import carry_out
 from provd.operations.kinds.definition import Definition, Phase
+from provd.operations.steps import confirmation
 from provd.operations.steps.context import Context, Services
 from provd.operations.steps.step import Step
 from provd.operations.steps.votes import lower_votes
@@ -60,9 +61,10 @@ def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> 
 async def _recover(context: Context) -> str:
     read, operation = context.fleet.store.read, context.operation.id
     orders = read(lambda db: guest_tasks.orders(db, operation))
-    declared_off = orders.old_system_is_off and word.is_recent(context.operation)
+    declared_off = orders.old_system_is_off and confirmation.is_recent(context.operation)
     if orders.lower_expected_votes:
-        await lower_votes(context, declared_off=declared_off)
+        is_off = declared_off and not await confirmation.why_ended(context)
+        await lower_votes(context, declared_off=is_off)
     problems = await carry_out(context, orders.guests, declared_off=declared_off)
     ordered = [one.vmid for one in orders.guests]
     again = f"To do what is left, run `provd host rescue {context.host.hostname}`."

@@ -18,6 +18,7 @@ from provd.domain.lifecycle import ANSWERED, SETTLED
 from provd.domain.machines.power import WakeOnLan
 from provd.domain.operations import Stage
 from provd.operations.hardware_history import replace_hardware
+from provd.operations.steps import confirmation
 from provd.operations.steps.boot import offer_installer
 from provd.operations.steps.ceph import START_CEPH
 from provd.operations.steps.context import Context
@@ -37,6 +38,8 @@ from provd.store.machines import hand_installed, hardware, identities
 ONLINE_SECONDS = 60.0
 POLL_SECONDS = 1.0
 COMMAND_SECONDS = 300.0
+
+_BEGIN_AGAIN = "Switch it off, and replace it again."
 
 
 def replacement_of(context: Context) -> Replacement:
@@ -64,6 +67,8 @@ async def _obstacle(context: Context, changing: frozenset[str]) -> str | None:
     dead = is_dead(node, entry, life, declared_off=is_off, other_machine=is_other)
     if dead.final:
         raise CannotInstall(f"{dead.message} Nothing was changed.", advice=[dead.advice])
+    if reason := await confirmation.why_ended(context, has_cluster=cluster is not None):
+        raise CannotInstall(f"{reason} Nothing was changed.", advice=[_BEGIN_AGAIN])
     if cluster is None:
         return None
     quorum = has_quorum(node, cluster, may_lower=replacement.lower_votes)
@@ -218,8 +223,9 @@ async def _runs_again(context: Context) -> str:
     if entry is not None and entry.online:
         return f"{node} runs again. Switch it off, or mark the host as ready."
     if await services.old_machines.api_answers(node, context.onto):
-        return f"The old system of {node} runs again: its API answers. Switch it off, and replace it again."
-    return ""
+        return f"The old system of {node} runs again: its API answers. {_BEGIN_AGAIN}"
+    reason = await confirmation.why_ended(context)
+    return reason and f"{reason} {_BEGIN_AGAIN}"
 
 
 async def _record_lockout(context: Context) -> str:

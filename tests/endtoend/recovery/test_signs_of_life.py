@@ -1,0 +1,91 @@
+"""A node runs again after its owner has confirmed that it is off."""
+
+import re
+
+import pytest
+import trio
+
+from deploy.lab.machine.outage import cut_off, reconnect
+from endtoend.cluster.test_gate import hold_last_looks
+from endtoend.cluster.test_replace_guards import held_replacement
+from endtoend.command import provd
+from endtoend.recovery.faulty_programs import held
+from endtoend.recovery.test_guest_tasks import guest
+from endtoend.recovery.test_rescue_path import container, died_with, rescue, share
+from endtoend.updates.small_clusters import running
+from endtoend.world import patch_daemons
+
+pytestmark = pytest.mark.simulated
+
+
+async def run_for_a_minute_and_lose_the_network(world, machine):
+    await world.power_on_member(machine)
+    await trio.sleep(60)
+    await cut_off(machine)
+
+
+@pytest.mark.parametrize("witness", ["provd", "provd before its restart", "the cluster"])
+async def test_a_rescue_takes_no_guest_from_a_node_that_has_run_again(tmp_path, witness):
+    guests = [container(100), container(101, mp0="nas:vm-101-disk-1,mp=/srv,size=1G")]
+    async with died_with(tmp_path, guests, share("nas", [100, 101])) as (world, machine):
+        if witness != "the cluster":
+            (world.cluster.pve / "nodes/pve3/lrm_status").unlink()
+        async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
+            operation = await rescue(world, {100: "pve1", 101: "pve1"})
+            await restoring()
+            if witness == "the cluster":
+                await world.kill()
+            await run_for_a_minute_and_lose_the_network(world, machine)
+            assert 101 in running(world)
+            if witness == "provd before its restart":
+                await world.kill()
+            if witness != "provd":
+                await world.start()
+        ended = await world.until_over(operation)
+        assert (world.cluster.read().left_running, guest(world, 101).node) == ([], "pve3")
+        assert "pve3 has run since this operation began" in ended["cause"]
+
+        await reconnect(machine)
+        assert world.member_states()["pve3"]
+        await world.power_off(machine)
+        ended = await world.until_over(await rescue(world, {100: "pve1", 101: "pve1"}))
+        assert (ended["outcome"], running(world)) == ("done", {100, 101})
+
+
+@pytest.mark.parametrize("keeps", ["the backup", "the old disk"])
+async def test_a_guest_stays_off_if_its_node_returns_during_the_restore(tmp_path, keeps):
+    async with died_with(tmp_path, [container(100)], share("nas", [100])) as (world, machine):
+
+        async def follow(command, *options):
+            done = await provd(*command.split(), *options, config=world.lab.configuration)
+            assert done.status == 0, done
+            return done.out
+
+        async with held([world.members["pve1"].root], "pct", "restore*") as restoring:
+            operation = await rescue(world, {100: "pve1"})
+            await restoring()
+            await world.power_on_member(machine)
+        ended = await world.until_over(operation)
+        assert (ended["outcome"], running(world)) == ("failed", set())
+        go_back, volumes, start = re.findall(r"`provd (.*?)`", ended["cause"])
+        if keeps == "the backup":
+            await follow(start, "--yes", "--wait")
+            assert running(world) == {100}
+        else:
+            await follow(go_back, "--yes", "--wait")
+            old_volume = re.search(r"local-lvm:\S+", await follow(volumes))[0]
+            await follow(volumes, "--use-old", old_volume, "--yes", "--wait")
+            assert guest(world, 100).node == "pve3"
+
+
+@pytest.mark.parametrize("step", ["confirm_dead", "renew_key"])
+async def test_a_replacement_locks_out_no_node_that_has_run_again(tmp_path, monkeypatch, step):
+    (hold := tmp_path / "hold").touch()
+    patch_daemons(monkeypatch, hold_last_looks, hold, {step})
+    spare = {"mac": "02:00:00:00:09:09", "cards": {}, "disks": ["SPARE1234"], "force": ["cards"]}
+    async with held_replacement(tmp_path, **spare) as (world, machine, _, operation):
+        await run_for_a_minute_and_lose_the_network(world, machine)
+        hold.unlink()
+        assert "has run since this operation began" in (await world.until_over(operation))["cause"]
+        await reconnect(machine)
+        assert world.member_states()["pve3"]
