@@ -8,7 +8,7 @@ from urllib.parse import unquote
 
 from attrs import evolve
 
-from deploy.lab.cluster import contents, guest_files, virtual_machines
+from deploy.lab.cluster import contents, guest_files, space, virtual_machines
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.guest_command import (
     Refused,
@@ -134,12 +134,31 @@ def pct_restore(machine: Machine, words: list[str]) -> int:
     return _restore(machine, int(vmid), backup, options)
 
 
-def _restore(machine: Machine, vmid: int, backup: str, options: dict[str, str]) -> int:
-    """With --force, the old volumes are freed before the data of the backup is read."""
+def single_disks_script(machine: Machine, words: list[str]) -> int:
+    """provd's Perl program around `vma extract` and `pbs-restore`."""
+    vmid, backup, *pairs = words[words.index("--") + 1 :]
+    print("provd writes the disks")
+    places = dict(pair.split("=") for pair in pairs)
+    return _restore(machine, int(vmid), backup, {"lock": "create", "description": "provd-restore"}, places)
+
+
+def _restore(
+    machine: Machine, vmid: int, backup: str, options: dict[str, str], only: dict[str, str] | None = None
+) -> int:
+    """With --force, the old volumes are freed before the data of the backup is read.
+
+    `only` has the storage of each drive to restore, if the others are skipped.
+    """
     node = machine.read().hostname
     with changing(machine) as state:
         require_quorum(machine, state)
         saved, details = _open(state, node, backup)
+        if only is not None:
+            saved.config = {
+                key: f"{only[key]}:{value.partition(':')[2]}" if key in only else value
+                for key, value in saved.config.items()
+                if key in only or not contents.DISK.fullmatch(key)
+            }
         old = next((one for one in state.guests if one.vmid == vmid), saved)
         guest = evolve(old, vmid=vmid, node=node, type=saved.type, status="stopped")
         guest.config, guest.pending, guest.snapshots, guest.comments = {}, {}, [], []
@@ -159,7 +178,8 @@ def _restore(machine: Machine, vmid: int, backup: str, options: dict[str, str]) 
             )
             new = _machine(state, guest, saved, list(details["data"]), options)
         targets = {key: contents.find(state, node, volid) for key, volid in contents.named(guest).items()}
-        if not details.get("damaged") and (guest.type == "qemu" or all(targets.values())):
+        no_space = _fill(state, guest, backup, details)
+        if not no_space and not details.get("damaged") and (guest.type == "qemu" or all(targets.values())):
             for key, data in details["data"].items():
                 if target := targets.get(key):
                     target.data = data
@@ -176,7 +196,21 @@ def _restore(machine: Machine, vmid: int, backup: str, options: dict[str, str]) 
             file.write_text(
                 STUB_WITH_IDENTITY if state.release_of(node).has_guest_identity else "memory: 128\n"
             )
-    raise Refused(f"unable to restore {noun(guest)} {vmid} - extracting '{backup}' failed")
+    raise Refused(f"{no_space}unable to restore {noun(guest)} {vmid} - extracting '{backup}' failed")
+
+
+def _fill(state: ClusterState, guest: Guest, backup: str, details: dict[str, Any]) -> str:
+    """Take the space for the data of a backup. Returns the line of the error if it does not fit."""
+    for key, volid in contents.named(guest).items():
+        volume, is_tar = contents.find(state, guest.node, volid), ".tar" in backup
+        # Programs do not get the environment, so only its size shows that TAR_OPTIONS skips a mount point.
+        if volume is None or key not in details["data"] or (is_tar and volume.size == 64 << 20):
+            continue
+        if not space.fill(state, guest.node, volume, space.used(details, key), has_files=guest.type == "lxc"):
+            path = "".join(re.findall(r",mp=([^,]+)", guest.config[key]))
+            action = f"tar: .{path}/data: Cannot write" if is_tar else "write failed"
+            return f"{action}: No space left on device\n"
+    return ""
 
 
 def _require_replaceable(old: Guest) -> None:

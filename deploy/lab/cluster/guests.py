@@ -16,6 +16,7 @@ from deploy.lab.cluster import (
     ha,
     migration,
     node_offer,
+    space,
     transfers,
     virtual_machines,
     volumes,
@@ -134,7 +135,7 @@ def _get(machine: Machine, state: ClusterState, path: str, options: dict[str, st
             return [{"id": key, "map": [f"node={one}" for one in on]} for key, on in state.mappings.items()]
     if asked := re.fullmatch(r"/nodes/([^/]+)/storage", path):
         one = find_storage(state, asked[1], options["--storage"])
-        return [{"storage": one.storage, "active": 1, "avail": one.free.get(asked[1], one.size)}]
+        return [{"storage": one.storage, "active": 1, "avail": space.free(state, asked[1], one)}]
     if listed := re.fullmatch(r"/nodes/([^/]+)/storage/([^/]+)/content", path):
         rows = volumes.content(state, listed[1], find_storage(state, listed[1], listed[2]))
         return [row for row in rows if options.get("--content", row["content"]) == row["content"]]

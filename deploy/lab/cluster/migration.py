@@ -7,7 +7,7 @@ import re
 from collections.abc import Iterator
 from typing import Any
 
-from deploy.lab.cluster import contents, node_offer, transfers
+from deploy.lab.cluster import contents, node_offer, space, transfers
 from deploy.lab.cluster.releases import IDENTITY_SINCE
 from deploy.lab.cluster.state import ClusterState, Guest, Storage
 from deploy.lab.cluster.versions import installed
@@ -71,7 +71,7 @@ def storage_rows(state: ClusterState) -> list[dict[str, Any]]:
             if state.nodes[node].online and not state.is_silent(one.options.get("server", ""))
             else "unknown",
             "maxdisk": one.size,
-            "disk": one.size - one.free.get(node, one.size),
+            "disk": one.size - space.free(state, node, one),
         }
         for one in state.storages
         for node in one.nodes or state.nodes
@@ -153,7 +153,7 @@ def _too_small(state: ClusterState, guest: Guest, target: str) -> Iterator[str]:
         return
     for volume, options in _volumes(guest):
         storage = contents.storage_of(state, volume)
-        if not storage.shared and contents.size_of(options) > storage.free.get(target, storage.size):
+        if not storage.shared and contents.size_of(options) > space.free(state, target, storage):
             yield f"storage migration for '{volume}' to storage '{storage.storage}' failed - out of space"
 
 

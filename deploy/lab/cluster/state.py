@@ -125,6 +125,7 @@ class Volume:
     node: str  # empty: it is on a shared storage
     data: str
     size: int  # bytes
+    restored_bytes: int = 0  # what a restore has taken of its storage
     snapshots: dict[str, float] = Factory(dict)  # Unix times by replication job
     snapshot_data: str = ""  # of the newest one; empty: the data with which it was declared
     is_declared: bool = True  # no program has made it, so it has the snapshots of its guest's replicas
@@ -173,7 +174,7 @@ class Storage:
     free: dict[str, int] = Factory(dict)  # bytes by node, if it is not empty there
     backups: dict[str, float] = Factory(dict)  # Unix times by volume ID
     # By volume ID: `name`, `config` and `data` of the guest at that time, `size`, the `state` of its
-    # verification, whether it is `damaged`, and the only `node` that has it.
+    # verification, whether it is `damaged`, the bytes `used` by key, and the only `node` that has it.
     backup_details: dict[str, dict[str, Any]] = Factory(dict)
     options: dict[str, str] = Factory(dict)  # more keys of storage.cfg: {"server": "192.0.2.50"}
     kept_in: str = ""  # the volume of its server, like "120 mp0"; see `served_data`

@@ -101,7 +101,7 @@ def move_volume(state: ClusterState, guest: Guest, key: str, storage: str, node:
     volid = contents.named(guest)[key]
     source = contents.ensure(state, guest.node, volid)
     name = contents.free_name(state, node, contents.storage_of(state, storage), guest, source.size)
-    contents.put(state, node, name, source.data, source.size)
+    contents.put(state, node, name, source.data, source.size).restored_bytes = source.restored_bytes
     contents.free(state, guest.node, volid)
     guest.config[key] = guest.config[key].replace(volid, name)
 

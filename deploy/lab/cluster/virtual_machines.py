@@ -120,6 +120,8 @@ def allocate(state: ClusterState, guest: Guest, name: str, size: int) -> str:
     content, what = ("rootdir", "container directories") if guest.type == "lxc" else ("images", "vm images")
     if {content, f"{noun(guest).lower()}-vol"}.isdisjoint(storage.content.split(",")):
         raise Refused(f"storage '{name}' does not support {what}")
+    if guest.type == "lxc" and not size and storage.type in ("lvm", "lvmthin", "rbd"):
+        raise Refused(f"unable to create a volume on '{name}': its size may not be zero")
     volid = contents.free_name(state, guest.node, storage, guest, size)
     return contents.put(state, guest.node, volid, "", size).volid
 

@@ -6,7 +6,7 @@ from typing import Any
 
 from attrs import evolve
 
-from deploy.lab.cluster import backups, contents, volume_files
+from deploy.lab.cluster import backups, contents, space, volume_files
 from deploy.lab.cluster.cluster import Cluster
 from deploy.lab.cluster.guest_command import Refused, changing, find_storage, split
 from deploy.lab.cluster.machine import Machine
@@ -49,7 +49,7 @@ def _backup_row(volume: str, at: float, details: dict[str, Any]) -> dict[str, An
         "ctime": int(at),
         "format": volume.partition(".")[2] or f"pbs-{volume.split('/')[1]}",
         **({"notes": details["notes"]} if "notes" in details else {}),
-        "size": details.get("size", 1 << 30),
+        "size": space.listed_size(volume, details),
         **verified,
         "vmid": contents.guest_in(volume),
         "volid": volume,
@@ -96,10 +96,13 @@ def pvesm(machine: Machine, words: list[str]) -> int:
             for row in rows:
                 if all(str(row.get(key)) == value for key, value in options.items()):
                     print(*(row.get(key, "") for key in ("volid", "format", "content", "size", "vmid")))
-        case ["status"] if "storage" in options:  # It does not fill up.
-            storage = find_storage(cluster.read(), node, options["storage"])
+        case ["status"] if "storage" in options:
+            storage = find_storage(state := cluster.read(), node, options["storage"])
+            total, free = storage.size >> 10, space.free(state, node, storage) >> 10
             print("Name Type Status Total Used Available %")
-            print(storage.storage, storage.type, "active", 1 << 30, 0, 1 << 30, "0.00%")
+            print(
+                storage.storage, storage.type, "active", total, total - free, free, f"{1 - free / total:.2%}"
+            )
         case ["extractconfig", backup]:
             print(backups.extract_config(cluster.read(), node, backup))
         case ["path", volid]:
