@@ -134,7 +134,11 @@ class Forecaster:
                     *obstacles.of_other_guests(death, ways.known),
                     *what_else_stops(own, host, death, ways.known),
                 ),
-                obstacles=(*one.obstacles, *in_the_way),
+                obstacles=(
+                    *one.obstacles,
+                    *obstacles.of_restores(await ways.missing_room(), ways.known),
+                    *in_the_way,
+                ),
             )
             for ways, one in followed
         ]

@@ -10,7 +10,15 @@ from attrs import Factory, evolve, frozen
 
 from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.status.guest_config import is_true
-from provd.domain.cluster.fates import Backup, GuestRemains, Place, Replica, VolumeFate, better_replica
+from provd.domain.cluster.fates import (
+    Backup,
+    GuestRemains,
+    MissingRoom,
+    Place,
+    Replica,
+    VolumeFate,
+    better_replica,
+)
 from provd.domain.forecast.result import Cause, Failure, GuestForecast, Origin, Reason, VolumeForecast, Way
 from provd.domain.rescue.plan import Loss, PlannedGuest, Source, Verdict
 from provd.domain.text.wording import guest_label, listed
@@ -20,6 +28,7 @@ from provd.forecast.unsaved import has_no_data, left_out, unsaved, unused
 from provd.preflight.replacement.backup_search import list_backups, read_ahead
 from provd.preflight.replacement.witnesses import NoAnswer, each
 from provd.preflight.rescue.facts import RescueFacts
+from provd.preflight.rescue.options import missing_room
 from provd.preflight.rescue.sources import backed_up, boot_disk
 
 Copy = Backup | Replica | None
@@ -30,6 +39,7 @@ class Ways:
     death: Death
     failure: Failure
     known: dict[int, GuestForecast] = Factory(dict)
+    _missing_in_rescue: dict[int, MissingRoom | None] = Factory(dict)
 
     def moment(self, way: Way) -> Aftermath:
         return Aftermath.at(self.death, self.failure, way, dict(self.known))
@@ -54,6 +64,9 @@ class Ways:
                 for copy in (one for one in (guest.replica, guest.backup) if one is not None):
                     self._keep(await _judge(moment, stored, guest, copy, Way.BY_HAND))
                 continue
+            self._missing_in_rescue[row.vmid] = missing_room(
+                facts, stored, guest.backup, row.target, row.storages
+            )
             found = await _judge(moment, stored, guest, _copy_of(row, guest), Way.RESCUE)
             self._keep(_as_planned(found, row, guest) if found.way is Way.RESCUE else found)
         return [*refused, *left] if refused and not is_last else []
@@ -72,6 +85,16 @@ class Ways:
         for complete in (_with_older_backups, _with_doubts):
             for one in await each(partial(complete, end), self.known.values()):
                 self.known[one.vmid] = one
+
+    async def missing_room(self) -> dict[int, MissingRoom]:
+        """Return the room that is missing on the best way back, by guest."""
+        found, at_home = {}, self.moment(Way.REPLACEMENT)
+        for vmid, guest in self.known.items():
+            if guest.backup and guest.way is Way.RESCUE:
+                found[vmid] = self._missing_in_rescue.get(vmid)
+            elif guest.backup and guest.way is Way.REPLACEMENT:
+                found[vmid] = (await at_home.fate(self.death.stricken[vmid], guest.backup)).guest.missing_room
+        return {vmid: missing for vmid, missing in found.items() if missing is not None}
 
     def in_order(self) -> tuple[GuestForecast, ...]:
         """A guest is entered anew when it finds a better way, so it stands behind its servers."""

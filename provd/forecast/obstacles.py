@@ -3,6 +3,7 @@
 from collections.abc import Iterator, Mapping
 
 from provd.domain.checks import Check, Result
+from provd.domain.cluster.fates import MissingRoom
 from provd.domain.forecast.result import Effect, GuestForecast, Severity, Way
 from provd.domain.rescue.plan import PlannedGuest, RescuePlan
 from provd.domain.text.wording import listed
@@ -103,6 +104,17 @@ def of_rescue(facts: RescueFacts, plan: RescuePlan, guests: Mapping[int, GuestFo
             )
     for check in (one for one in plan.checks if one.name == "unread"):
         yield Effect(name=check.name, severity=Severity.NOTE, message=check.message)
+
+
+def of_restores(short: Mapping[int, MissingRoom], guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+    for vmid, missing in short.items():
+        yield Effect(
+            name="restore room",
+            severity=Severity.OBSTACLE if missing.is_known else Severity.NOTE,
+            message=f"Guest {guests[vmid].label} may stay off. {missing.message}",
+            advice=missing.advice if missing.is_known else "",
+            guests=(vmid,),
+        )
 
 
 def of_other_guests(death: Death, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:

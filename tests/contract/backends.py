@@ -69,6 +69,8 @@ class Pve:
     """A file storage for disks and backups."""
     template: str
     first_id: int
+    backup_server: str = ""
+    """A storage on a Proxmox Backup Server."""
     name_server: str = ""
     """The address of one that knows deb.debian.org."""
     unused_address: str = ""
@@ -106,9 +108,10 @@ async def simulated(directory, profile):
             Storage(storage="local", content=everything),
             Storage(storage="tank", type="zfspool"),
             Storage(storage="nas", type="nfs", content=everything, shared=True),
+            Storage(storage="pbs", type="pbs", content="backup", shared=True),
         ]
     settings = {"local": "local", "pool": "tank", "shared": "nas", "template": "local:vztmpl/any.tar.gz"}
-    settings |= {"name_server": "127.78.9.53", "unused_address": "127.78.9.99"}
+    settings |= {"name_server": "127.78.9.53", "unused_address": "127.78.9.99", "backup_server": "pbs"}
     async with trio.open_nursery() as nursery:
         await nursery.start(serve_api, cluster, "pve1")
         async with _logged_in(nodes, cluster.read().api_port, "secret", first_id=9000, **settings) as pve:

@@ -164,6 +164,14 @@ fill() {
     text="$(merged)" && put_rules_back && replace_conf "$text"
 }
 
+# Tells provd whether another recipe may succeed. The last cause only has a meaning for single_disks.sh.
+report_causes() {
+    full='no space left on device|disk quota exceeded|out of space|insufficient free space'
+    grep -iE "$full" "$work/log" | sed -n 's/^/cause full /; 1p; $p' | cut -c -1000
+    ! grep -q '^provd has stopped it' "$work/log" || echo "cause stopped"
+    grep -qx 'provd writes the disks' "$work/log" || echo "cause unprepared"
+}
+
 # The lists have spaces between their entries. The command of Proxmox VE follows them.
 restore() {
     choose "$1"
@@ -188,6 +196,7 @@ restore() {
     else
         { release; note_created; roll_back; } >"$work/clean-up.log" 2>&1 ||
             echo "provd could not clean up, and does that when you repeat the restore."
+        [ -e "$saved" ] || [ -s "$work/left" ] || report_causes >&3
         return 1
     fi
 }

@@ -30,7 +30,7 @@ def backup_of(guest: StoredGuest, listed: ListedBackup, content: BackupContent) 
         for one in content.config.volumes()
     )
     holds = frozenset(slots[key] for key in content.holds & slots.keys())
-    return Backup(listed.volume, listed.at, holds, volumes)
+    return Backup(listed.volume, listed.at, holds, volumes, listed.size)
 
 
 def _path(config: GuestConfig, volume: Volume) -> str:

@@ -34,6 +34,7 @@ class ListedBackup:
     vmid: int
     at: datetime
     defect: str
+    size: int = 0
     is_final: bool = False
     """provd has made it before an installation, without the volumes that were not erased."""
     node: str = ""
@@ -57,6 +58,7 @@ async def read_backups(run: Run, storage: str, vmids: Collection[int]) -> Sequen
             vmid=int(name[2] or name[4]),
             at=datetime.fromtimestamp(int(seconds or 0), UTC),
             defect=_defect(size, state) if seconds else "its time is unknown",
+            size=int(size) if re.fullmatch("[0-9]{1,18}", size) else 0,
             is_final=bool(final),
         )
         for final, seconds, size, state, volume in re.findall(

@@ -108,6 +108,21 @@ class Backup:
     holds: frozenset[str]
     """Today's keys of the volumes whose data it has."""
     volumes: tuple[SavedVolume, ...] = ()
+    size: int = 0
+    """In bytes, as its storage lists it. 0: unknown."""
+
+
+@frozen
+class MissingRoom:
+    """Why a restore may not fit. provd still tries it, because the data can be smaller than its volume."""
+
+    message: str
+    advice: str
+    is_known: bool
+    """provd could read the free space."""
+
+    def __str__(self) -> str:
+        return f"{self.message} {self.advice}"
 
 
 @frozen
@@ -150,6 +165,8 @@ class GuestRemains:
     """Storages and members on which provd could not look for a copy."""
     restore_obstacle: str = ""
     """Why Proxmox VE would refuse to restore `backup`, as a sentence."""
+    missing_room: MissingRoom | None = None
+    """For a restore of `backup` on its own node."""
     start_obstacles: Sequence[str] = ()
     """Why it would refuse to start the guest, as sentences."""
     serves: tuple[Server, ...] = ()
@@ -252,7 +269,8 @@ def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:
         sentences.append(f"Its newest suitable backup is {age(backup.at, at)} old: {backup.volume}.")
         sentences += [
             *_lacking("The backup", split.lacking),
-            *_what_a_restore_does(split, backup),
+            *_what_a_restore_does(split),
+            str(guest.missing_room or ""),
             guest.restore_obstacle,
         ]
     if fate is not Fate.KEPT_DISK:
@@ -326,14 +344,12 @@ def better_replica(guest: GuestRemains, without: Sequence[str] = ()) -> Replica 
     return None if guest.is_backup_chosen or (guest.backup and _beats_replica(guest)) else guest.replica
 
 
-def _what_a_restore_does(split: VolumeSplit, backup: Backup) -> Iterator[str]:
+def _what_a_restore_does(split: VolumeSplit) -> Iterator[str]:
     if keys := ", ".join(split.doubtful):
         yield f"On its own node, a restore has to wait until {keys} is found or known to be gone."
     elif split.restored and split.kept:
         restored, kept = ", ".join(split.restored), ", ".join(split.kept)
         yield f"On its own node, provd restores {restored} and keeps {kept}."
-        if twice := ", ".join(key for key in split.kept if key in backup.holds):
-            yield f"That can need room for a temporary copy of {twice}."
 
 
 def _how_to_keep(guest: GuestRemains) -> str:

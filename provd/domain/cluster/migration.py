@@ -110,9 +110,8 @@ class NewVolume:
     """One that a restore creates."""
 
     key: str
-    size: int
-    storages: Sequence[str]
-    """The first one with enough space takes it."""
+    sizes: Mapping[str, int]
+    """Its bytes on each possible storage. The first one with enough space takes it."""
     thin: Sequence[str] = ()
     """Those of them on which it only takes the space that its data needs."""
 

@@ -129,7 +129,7 @@ class _Planner:
         best = min(possible, key=lambda it: (one.drawbacks.get(it.target, ()), self._rank(one, it)))
         for volume, (_, storage) in zip(one.restored.get(best.target, ()), best.storages, strict=True):
             for name in self._members if storage in self._found.shared else [best.target]:
-                self._room[name, storage] -= volume.size
+                self._room[name, storage] -= volume.sizes[storage]
                 self._most_room[name, storage] -= _least_space(volume, storage)
         self._memory[best.target] -= one.needs.memory
         self._most_memory[best.target] -= _least_memory(one)
@@ -205,18 +205,21 @@ class _Planner:
         """Thin storage would take more than it has, but a full pool harms all its guests."""
         name, taken, least, chosen = option.target, Counter[str](), Counter[str](), []
         for volume in one.restored.get(name, ()):
-            free = {key: self._room[name, key] - taken[key] for key in volume.storages}
-            if (storage := next((key for key in free if free[key] >= volume.size), None)) is None:
+            free = {key: self._room[name, key] - taken[key] for key in volume.sizes}
+            if (storage := next((key for key in free if free[key] >= volume.sizes[key]), None)) is None:
                 most = {key: self._most_room[name, key] - least[key] for key in volume.thin if overcommits}
                 storage = max(most, key=most.__getitem__, default=None)
                 if storage is None or most[storage] < _least_space(volume, storage):
+                    largest = max(free, key=free.__getitem__)
                     reason = _too_little(
-                        name, f"space for {volume.key}", max([0, *free.values()]), volume.size
+                        name, f"space for {volume.key}", free[largest], volume.sizes[largest]
                     )
                     return Placement(one.guest, Way.STAYS, reason)
-                reason = _too_little(name, f"space in {storage} for {volume.key}", free[storage], volume.size)
+                reason = _too_little(
+                    name, f"space in {storage} for {volume.key}", free[storage], volume.sizes[storage]
+                )
                 option = evolve(option, shortages=(*option.shortages, reason))
-            taken[storage] += volume.size
+            taken[storage] += volume.sizes[storage]
             least[storage] += _least_space(volume, storage)
             chosen.append((volume.key, storage))
         return evolve(option, storages=tuple(chosen))
@@ -231,7 +234,7 @@ class _Planner:
         """The bytes of space and of memory that it would overcommit."""
         name, sizes = option.target, Counter[str]()
         for volume, (_, storage) in zip(one.restored.get(name, ()), option.storages, strict=True):
-            sizes[storage] += volume.size
+            sizes[storage] += volume.sizes[storage]
         space = sum(max(size - self._room[name, key], 0) for key, size in sizes.items())
         return space, max(one.needs.memory - self._memory[name], 0)
 
@@ -241,7 +244,7 @@ def _least_memory(one: Migration) -> int:
 
 
 def _least_space(volume: NewVolume, storage: str) -> int:
-    return volume.size // THIN_FACTOR if storage in volume.thin else volume.size
+    return volume.sizes[storage] // THIN_FACTOR if storage in volume.thin else volume.sizes[storage]
 
 
 def _too_little(node: str, what: str, free: int, needed: int) -> str:

@@ -8,11 +8,15 @@ import trio
 from attrs import evolve
 
 from provd.cluster.guest_restore import commands, recipe
+from provd.cluster.guest_restore.room import Fitting
+from provd.cluster.guest_restore.sizes import is_subvolume
 from provd.cluster.replace import remains
 from provd.cluster.replace.remains import Run, StoredGuest
 from provd.domain.cluster.fates import Backup
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import size
+from provd.operations.guest_tasks.fit import RestoreFailed, run_fitted
 
 PROGRESS_SECONDS = 10.0
 
@@ -51,15 +55,18 @@ async def restore(
     dropped = [key for key in dropped if key not in storages]
     wanted = _worth_listing(guest, backup, storages, is_home=is_home)
     listings, unlisted = await _list(run, wanted, needed=storages.values())
-    chosen = _recipe(guest, backup, storages, dropped, listings)
     ejected = [
         one.key
         for one in guest.config.volumes()
         if ":iso/" in one.name and one.storage in listings and one.name not in listings[one.storage]
     ]
     unused = await _unused(run, guest, {*storages, *dropped}, listings, is_home=is_home)
-    command = commands.restore_command(guest, chosen, dropped=dropped, ejected=ejected, unused=unused)
-    said = await _run_with_progress(run, guest.vmid, command, progress)
+
+    async def attempt(chosen: recipe.Recipe) -> str:
+        command = commands.restore_command(guest, chosen, dropped=dropped, ejected=ejected, unused=unused)
+        return await _run_with_progress(run, guest.vmid, command, progress)
+
+    said = await run_fitted(run, _fitting(guest, backup, storages, dropped, listings), attempt)
     after = await _verify(run, guest, storages, dropped)
     return [*left_volumes(said), *unlisted, *_notes(guest, after, backup, ejected, unused)]
 
@@ -90,18 +97,17 @@ async def _list(
     return listings, notes
 
 
-def _recipe(
+def _fitting(
     guest: StoredGuest,
     backup: Backup,
     storages: Mapping[str, str],
     dropped: Collection[str],
     listings: Listings,
-) -> recipe.Recipe:
+) -> Fitting:
     settings = {key: value for key, value in guest.config.settings.items() if key not in dropped}
     guest = evolve(guest, config=evolve(guest.config, settings=settings))
-    if guest.kind == "lxc":
-        return recipe.for_container(guest, backup, storages)
-    return recipe.for_machine(guest, backup, storages, {one for names in listings.values() for one in names})
+    present = {name for names in listings.values() for name in names}
+    return Fitting(guest=guest, backup=backup, storages=storages, node=guest.node, present=present)
 
 
 async def _unused(
@@ -131,7 +137,7 @@ async def _run_with_progress(run: Run, vmid: int, command: str, progress: Progre
         raise failure
     if done.exit_status != 0:
         why = one_line(done.stderr.strip()[-600:], 600) or "it was interrupted"
-        raise ClusterFailed(" ".join([f"its restore failed: {why}", *left_volumes(done.stdout)]))
+        raise RestoreFailed(" ".join([f"its restore failed: {why}", *left_volumes(done.stdout)]), done.stdout)
     return done.stdout
 
 
@@ -178,6 +184,12 @@ def _notes(
     ]
     notes += [
         f"{one.name} was {one.key}, and is an unused disk now." for one in guest.disks if one.name in unused
+    ]
+    quotas = {disk.key: disk.size for disk in guest.disks if is_subvolume(disk)}
+    notes += [
+        f"{disk.key} has a size of {size(disk.size)} now, so that its files fit on {disk.storage}."
+        for disk in after.disks
+        if disk.size > quotas.get(disk.key, disk.size)
     ]
     if any(key == "lxc.idmap" for key, _ in {*guest.config.raw} ^ {*after.config.raw}):
         notes.append("It has the `lxc.idmap` of its backup again. Check the owners of its other volumes.")

@@ -464,6 +464,7 @@ CHECKS = (
     data_disks,
     guest_checks.guests,
     guest_checks.final_backups,
+    guest_checks.restore_room,
     guest_checks.servers,
     guest_checks.machine_types,
     ha,

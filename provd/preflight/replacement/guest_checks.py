@@ -79,6 +79,20 @@ def final_backups(facts: ReplacementFacts) -> Check | None:
     )
 
 
+def restore_room(facts: ReplacementFacts) -> Check | None:
+    """Warn of restores that may not fit. The node and its other guests do not wait for them."""
+    short = {
+        _label(found): missing
+        for found in facts.outlook.fates
+        if found.backup and (missing := found.guest.missing_room)
+    }
+    if not short:
+        return None
+    message = " ".join(f"Guest {label} may stay off. {missing.message}" for label, missing in short.items())
+    advice = dict.fromkeys(missing.advice for missing in short.values())
+    return warning("restore room", message, advice=" ".join(advice))
+
+
 def _left_on_system_disk(facts: ReplacementFacts) -> str:
     names = [
         guest_label(one.vmid, one.name)

@@ -31,6 +31,7 @@ from provd.preflight.replacement.detaching import with_way_to_detach
 from provd.preflight.replacement.inquiry import Inquiry
 from provd.preflight.replacement.outage import Outage, known_servers
 from provd.preflight.replacement.places import DeadNode
+from provd.preflight.replacement.room import missing_at_home
 from provd.preflight.replacement.strays import with_way_home
 from provd.preflight.replacement.witnesses import ClusterView, NoAnswer, RunOn, Witnesses, each
 
@@ -121,6 +122,7 @@ class FateReader(Inquiry):
             found = evolve(found, start_obstacles=await self._start_obstacles(guest))
         if not found.is_whole and not found.runs:
             found = await with_backup(self, guest, await self._with_replica(guest, found), backup)
+            found = evolve(found, missing_room=await missing_at_home(self, guest, found))
         fate = with_way_to_detach(fate_of(self.outage.explain(found), self.view.at), guest)
         return with_way_home(fate, guest, self.node, self.view)
 

@@ -7,6 +7,7 @@ import trio
 from attrs import Factory, define, evolve, frozen
 
 from provd.absence.away import Away
+from provd.cluster.guest_restore.room import usable
 from provd.cluster.replace import moves, remains
 from provd.cluster.replace.backups import BackupContent, ListedBackup, read_bound_jobs
 from provd.cluster.replace.corosync_key import read_conf
@@ -34,8 +35,6 @@ from provd.store.database import Db, now
 REMEMBERED_SECONDS = 900.0
 SECOND_LOOK_SECONDS = 1.0
 """A system that runs answers within that time. Only a dead one makes provd wait longer."""
-SPARE_PERCENT = 5
-"""So much of the free space of a storage is left to the guests that it has."""
 
 
 @define
@@ -169,7 +168,7 @@ class RescueReader:
 
         places = [place for place in offers.members.room if place[0] in nodes]
         answers = list(zip(places, await each(free, places), strict=True))
-        room = {place: it * (100 - SPARE_PERCENT) // 100 for place, it in answers if isinstance(it, int)}
+        room = {place: usable(it) for place, it in answers if isinstance(it, int)}
         members = evolve(
             offers.members,
             capacities=capacities,

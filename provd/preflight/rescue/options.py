@@ -1,12 +1,15 @@
 """How a guest would come up on one node, if that has the memory and the space."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
 from attrs import evolve, frozen
 
+from provd.cluster.guest_restore.room import Fitting
+from provd.cluster.guest_restore.sizes import expected_size
 from provd.cluster.guest_restore.slots import is_cloud_init
+from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.status.guest_config import Volume
-from provd.domain.cluster.fates import Place
+from provd.domain.cluster.fates import Backup, MissingRoom, Place
 from provd.domain.cluster.migration import NewVolume
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.rescue.plan import GuestChoice, Loss, Source
@@ -123,7 +126,23 @@ def _new_volume(facts: RescueFacts, one: Stranded, disk: Volume, choice: GuestCh
         return storage.type in ("lvmthin", "rbd", "nfs") or (storage.is_directory and name == disk.storage)
 
     names = [chosen] if (chosen := choice.storages.get(disk.key)) else _storages(facts, one, disk, node)
-    return NewVolume(disk.key, disk.size, names, thin=list(filter(is_thin, names)))
+    sizes = dict.fromkeys(names, disk.size)
+    if one.guest.kind == "lxc":
+        sizes = {name: expected_size(disk, one.guest.backup, facts.storages[name]) for name in names}
+    return NewVolume(disk.key, sizes, thin=list(filter(is_thin, names)))
+
+
+def missing_room(
+    facts: RescueFacts, guest: StoredGuest, backup: Backup | None, node: str, storages: Mapping[str, str]
+) -> MissingRoom | None:
+    """Return the room that the temporary copies of a planned restore lack."""
+    if backup is None:
+        return None
+    free = {storage: room for (name, storage), room in facts.offers.members.room.items() if name == node}
+    fitting = Fitting(
+        guest=guest, backup=backup, storages=storages, node=node, defined=facts.storages, free=free
+    )
+    return fitting.missing_room()
 
 
 def _storages(facts: RescueFacts, one: Stranded, disk: Volume, node: str) -> list[str]:

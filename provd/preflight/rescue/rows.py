@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 
 from attrs import evolve
 
+from provd.cluster.guest_restore.sizes import is_subvolume, stays_subvolume
 from provd.cluster.replace.moves import STALE_LOCKS
-from provd.cluster.status.guest_config import Volume
 from provd.domain.cluster.fates import RESTORE_BY_HAND, GuestRemains, Place, in_older_backups
 from provd.domain.cluster.placement import Placement
 from provd.domain.cluster.servers import HOLD_DATA, Proof
@@ -13,7 +13,7 @@ from provd.domain.rescue.plan import BackupChoice, PlannedGuest, RescueRequest, 
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.preflight.rescue.facts import RescueFacts, Stranded
-from provd.preflight.rescue.options import Option, is_detour
+from provd.preflight.rescue.options import Option, is_detour, missing_room
 
 BACKUPS_OFFERED = 30
 
@@ -152,18 +152,14 @@ def _about_copy(facts: RescueFacts, one: Stranded, option: Option, place: Placem
             yield f"It gets {disk.key} on the storage {storages[disk.key]}."
             if is_detour(facts, disk, storages[disk.key]):
                 yield f"Its return may need a storage that both {place.target} and {facts.node} have."
-        elif copy.backup and disk.key not in storages and _lacks_spare_room(facts, guest, disk, place.target):
-            yield f"The restore can fail: {disk.storage} may lack room for a temporary copy of {disk.key}."
+            if is_subvolume(disk) and not stays_subvolume(disk, facts.storages[storages[disk.key]]):
+                yield f"If its files need more space without compression, provd enlarges {disk.key}."
+    if copy.backup and (missing := missing_room(facts, one.stored, guest.backup, place.target, storages)):
+        yield f"The restore can fail. {missing}"
     if kept := [it.key for it in guest.volumes if it.is_found and it.key not in lost]:
         yield f"It keeps the current data of {listed(kept)}."
     if twice := [it.key for it in guest.volumes if it.place is Place.DATA_DISK and it.key not in lost]:
         yield f"A data disk of {facts.node} may have newer data of {listed(twice)}, which provd keeps."
-
-
-def _lacks_spare_room(facts: RescueFacts, guest: GuestRemains, disk: Volume, node: str) -> bool:
-    """Proxmox VE also restores a disk that has survived. provd then deletes that copy."""
-    is_held = guest.backup is not None and disk.key in guest.backup.holds
-    return is_held and facts.offers.members.room.get((node, disk.storage), disk.size) < disk.size
 
 
 def _row(one: Stranded, verdict: Verdict, message: str, advice: str = "") -> PlannedGuest:
