@@ -316,6 +316,7 @@ class OperationOptions:
     kept_address: StaticAddress | None = None
     """The address of that member, which becomes an option of the host."""
     first_network: FirstNetwork | None = None
+    accepted_boot_doubts: frozenset[str] = frozenset()
     overridden: tuple[Check, ...] = ()
     """The blocking checks that the operator overrode."""
     disks: tuple[WipedDisk, ...] | None = None

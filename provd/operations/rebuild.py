@@ -32,6 +32,7 @@ from provd.domain.text.wording import listed
 from provd.images.installer_access import InstallerAccess
 from provd.operations.runner import Operations
 from provd.preflight.checks.ceph import runs_ceph
+from provd.preflight.checks.installation import accepted_boot_doubts
 from provd.preflight.checks.network import kept_address
 from provd.preflight.checks.qdevice import has_qdevice
 from provd.preflight.collect import Preflight
@@ -210,6 +211,7 @@ def options_of(request: RebuildRequest, report: PreflightReport, facts: Facts) -
         kept_address=kept_address(facts),
         first_network=facts.first_network,
         restore=facts.restoration.restore,
+        accepted_boot_doubts=accepted_boot_doubts(facts),
         overridden=report.blockers,
         qdevice=has_qdevice(facts),
         replication=facts.credentials.ssh_key and bool(jobs_of(facts)),

@@ -41,7 +41,7 @@ from provd.store import hosts, images, operations
 from provd.store.cluster import members, snapshots
 from provd.store.database import Db, Store, now
 from provd.store.images import Image
-from provd.store.machines import hardware
+from provd.store.machines import boot_consents, hardware
 
 ASK_SECONDS = 19.0
 """Time limit for questions to the cluster. What it does not answer is unknown."""
@@ -245,6 +245,7 @@ class Preflight:
             public_url=self._config.server.public_url,
             ssh=self._config.ssh,
             network_confirmed=self._config.network_confirmed,
+            accepted_boot_doubts=boot_consents.of(db, host),
             has_network_booted=hosts.has_network_booted(db, host.mac),
             hardware=told.hardware if told is not None else None,
             others=tuple(_other(one) for one in hosts.everyone(db) if one.id != host_id),

@@ -168,6 +168,8 @@ class Facts(AbsenceFacts):
     public_url: str
     """Where the installer sends its report."""
     network_confirmed: bool = True
+    accepted_boot_doubts: frozenset[str] = frozenset()
+    """What the owner has accepted about its network boot in earlier rebuilds."""
     has_network_booted: bool = False
     """The host's card has fetched a boot script before."""
     hardware: Hardware | None

@@ -210,6 +210,11 @@ def test_a_running_node_needs_the_word_about_its_port_and_a_dead_one_a_warning(s
     assert facts.first_network.bond_mode == mode
     assert (boot_evidence(facts).blocks, need in boot_evidence(facts).message) == (True, True)
     assert not boot_evidence(evolve(facts, accept_untested=(Untested.NETWORK_BOOT,))).blocks
+    answered = evolve(facts, accepted_boot_doubts=frozenset({boot_evidence(facts).message}))
+    assert not boot_evidence(answered).blocks
+    assert boot_evidence(
+        evolve(answered, has_network_booted=False, comeback=evolve(facts.comeback, unread="timeout"))
+    ).blocks
     dead = evolve(facts, survey=None)
     advice = (reach.vlan(dead) or reach.bond(dead)).advice
     assert (boot_evidence(dead), need in advice, "--onto" in advice) == (None, True, True)

@@ -45,7 +45,7 @@ from provd.progress.timeline import MILESTONES
 from provd.store import hosts, images, operations, steps
 from provd.store.cluster import created_cluster, departures, member_machines, rejoins, safeguards
 from provd.store.host_changes import Change
-from provd.store.machines import disk_selections, first_networks, hand_installed, identities
+from provd.store.machines import boot_consents, disk_selections, first_networks, hand_installed, identities
 
 SAVE_AND_EMPTY = (
     snapshot.SNAPSHOT,
@@ -94,6 +94,7 @@ def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
 ) -> None:
     prepare_installation(services, change, host, operation, options)
+    boot_consents.put(change.db, host, operation.id, options.accepted_boot_doubts)
     if options.member is not None:
         departures.put(change.db, operation.id, Departure.of(options.member, options))
         safeguards.put(change.db, operation.id, options.safeguards)

@@ -78,8 +78,8 @@ def network_boot(facts: Facts) -> Check | None:
     return None if facts.network_confirmed else unconfirmed_network("network boot")
 
 
-def boot_evidence(facts: Facts) -> Check | None:
-    """A running node leaves the cluster before it restarts. Without SSH, it only leaves after its boot."""
+def _boot_doubts(facts: Facts) -> dict[str, str]:
+    """Return each reason why the network boot could fail, with its advice."""
     doubts = {}
     if not facts.has_network_booted and facts.comeback.lacks_boot_entry:
         message = (
@@ -100,9 +100,24 @@ def boot_evidence(facts: Facts) -> Check | None:
         )
     if routers := resting_routers(facts):
         doubts[f"{facts.name} has to boot from the network without {routers[0]}."] = "See the check `dhcp`."
-    if not doubts:
+    return doubts
+
+
+def accepted_boot_doubts(facts: Facts) -> frozenset[str]:
+    """Return the present doubts that the owner accepts, in this request or in an earlier one."""
+    doubts = frozenset(_boot_doubts(facts))
+    return doubts if Untested.NETWORK_BOOT in facts.accept_untested else doubts & facts.accepted_boot_doubts
+
+
+def boot_evidence(facts: Facts) -> Check | None:
+    """A running node leaves the cluster before it restarts. Without SSH, it only leaves after its boot."""
+    if not (doubts := _boot_doubts(facts)):
         return None
     part = Untested.NETWORK_BOOT
+    if facts.accepted_boot_doubts.issuperset(doubts):
+        return warning(
+            part.value, " ".join(doubts), "you have confirmed for an earlier rebuild that it works"
+        )
     word = f"If you know that it works, say so in the dialog or with `--accept-untested {part}`."
     check = facts.untested(part, " ".join(doubts), "")
     return evolve(check, advice=" ".join([*doubts.values(), word])) if check.blocks else check
