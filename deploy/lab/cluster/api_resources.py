@@ -116,7 +116,7 @@ def _ceph_nodes(request: Request, asked: str) -> list[str]:
 def storages(request: Request) -> Any:
     """Inaccessible ones are omitted silently."""
     return [
-        node_offer.definition(one) | {"digest": "0" * 40}
+        node_offer.sent_definition(one) | {"digest": "0" * 40}
         for one in request.state.storages
         if request.caller.may("Datastore.Audit", f"/storage/{one.storage}")
     ]

@@ -20,6 +20,14 @@ def path_of(storage: str) -> str:
     return "/var/lib/vz" if storage == "local" else f"/mnt/pve/{storage}"
 
 
+def sent_definition(storage: Storage) -> dict[str, Any]:
+    """Return `definition` as the API sends it: each byte of storage.cfg is one character."""
+    options = {
+        key: str(text).encode(storage.encoding).decode("latin-1") for key, text in storage.options.items()
+    }
+    return definition(storage) | options
+
+
 def definition(storage: Storage) -> dict[str, Any]:
     """An entry of GET /storage. Pools and volume groups are named after their storage."""
     row = {"storage": storage.storage, "type": storage.type, "content": storage.content}

@@ -42,7 +42,8 @@ def write_files(directory: Path, state: ClusterState) -> None:
             directory / SILENT, "".join(f"{ip}\n" for ip in addresses if state.is_silent(ip)).encode()
         )
         if state.nodes:  # Otherwise /etc/pve has died with the last one.
-            replace_file(directory / "pve/storage.cfg", "".join(map(_section, state.storages)).encode())
+            sections = (_section(storage).encode(storage.encoding) for storage in state.storages)
+            replace_file(directory / "pve/storage.cfg", b"".join(sections))
 
 
 def _section(storage: Storage) -> str:

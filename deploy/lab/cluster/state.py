@@ -177,6 +177,7 @@ class Storage:
     # verification, whether it is `damaged`, the bytes `used` by key, and the only `node` that has it.
     backup_details: dict[str, dict[str, Any]] = Factory(dict)
     options: dict[str, str] = Factory(dict)  # more keys of storage.cfg: {"server": "192.0.2.50"}
+    encoding: str = "utf-8"  # of its options in storage.cfg; `pvesm` and the API write "latin-1"
     kept_in: str = ""  # the volume of its server, like "120 mp0"; see `served_data`
     shown: str = ""  # the data of that volume to which its content belongs
     earlier: dict[str, str] = Factory(dict)  # its content as JSON, by other data of that volume
