@@ -79,7 +79,7 @@ def no_quorum(count, *offline, **more):
         (checks.old_system, dead(life=OFF), "ok"),
         (checks.old_system, dead(life=ON), "final"),
         (checks.old_system, dead(old_system_is_off=True), "ok"),
-        (checks.old_system, dead(life=ON, old_system_is_off=True), "ok"),
+        (checks.old_system, dead(life=ON, old_system_is_off=True), "warning"),
         (checks.old_system, dead(life=ON, candidate=OTHER, old_system_is_off=True), "blocked"),
         (checks.old_system, dead(life=evolve(OFF, answers=True), old_system_is_off=True), "final"),
         (checks.old_system, dead(cluster(5), life=OFF, old_system_is_off=True), "final"),

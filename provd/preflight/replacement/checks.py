@@ -97,6 +97,13 @@ def is_dead(
     if life.power is PowerState.ON and other_machine:
         advice = "Switch it off. Override this check only if that driver now controls the new machine."
         return blocked(OLD_SYSTEM, f"{life.driver} reports that the old machine is on.", advice=advice)
+    if life.power is PowerState.ON:
+        return warning(
+            OLD_SYSTEM,
+            f"{life.driver} reports that {name} is on. It may only be cut off, and still run guests.",
+            advice="Unless its old system disk is dead, out or overwritten, switch it off first: "
+            f"`provd host power {name.lower()} off`.",
+        )
     return ok(OLD_SYSTEM, f"You have confirmed that the old system of {name} is off.")
 
 

@@ -1,10 +1,13 @@
 """A node runs again after its owner has confirmed that it is off."""
 
 import re
+from functools import partial
 
 import pytest
 import trio
 
+from deploy.lab import plugs
+from deploy.lab.homelab import free_port
 from deploy.lab.machine.outage import cut_off, reconnect
 from endtoend.cluster.test_gate import hold_last_looks
 from endtoend.cluster.test_replace_guards import held_replacement
@@ -89,3 +92,17 @@ async def test_a_replacement_locks_out_no_node_that_has_run_again(tmp_path, monk
         assert "has run since this operation began" in (await world.until_over(operation))["cause"]
         await reconnect(machine)
         assert world.member_states()["pve3"]
+
+
+async def test_the_confirmation_does_not_hide_a_power_driver_that_reports_on(tmp_path):
+    async with died_with(tmp_path, [container(100, "nas")], share("nas", [])) as (world, machine):
+        port, command = free_port(), partial(provd, config=world.lab.configuration)
+        await world.nursery.start(plugs.serve_plugs, {machine.mac: machine}, world.power_on, port)
+        await world.call("PATCH", "/api/hosts/1", {"options": {"power": [plugs.driver(port, machine.mac)]}})
+        await run_for_a_minute_and_lose_the_network(world, machine)
+
+        plan = await command("host", "rescue", "pve3", "--old-system-is-off", "--dry-run")
+        advice = re.search(r"reports that pve3 is on.*?`provd (.*?)`", " ".join(plan.err.split()))
+        assert (await command(*advice[1].split(), "--yes")).status == 0
+        assert (await command("host", "rescue", "pve3", "--yes", "--wait")).status == 0
+        assert world.cluster.read().left_running == []
