@@ -97,6 +97,11 @@ class Death:
                 return True
         return False
 
+    @property
+    def loses_qdevice(self) -> bool:
+        """Whether the QDevice is connected today, and would not be afterwards."""
+        return self.takes_qdevice and self.survey.cluster is not None and self.survey.cluster.qdevice_online
+
     def outage(self, down: Collection[int]) -> AssumedOutage:
         servers = self.today.servers
         return AssumedOutage(servers, {one.vmid for one in servers.all if one.vmid in down})

@@ -19,9 +19,10 @@ from provd.domain.forecast.result import (
     VolumeForecast,
     Way,
 )
+from provd.forecast import backup_room
 from provd.forecast.aftermath import Aftermath
 from provd.forecast.assumption import Death
-from provd.preflight.replacement.backup_search import list_backups
+from provd.preflight.replacement.backup_listing import list_backups
 from provd.preflight.replacement.witnesses import NoAnswer
 from provd.preflight.rescue.sources import backed_up
 
@@ -91,12 +92,26 @@ class Causes:
         if volume.is_unused:
             return Cause(Reason.UNUSED)
         if volume.key in backed_up(stored) and any(one.name == volume.name for one in stored.disks):
-            return await self._why_no_backup(stored)
-        if any(one.name == volume.name and (one.storage or stored.kind == "qemu") for one in stored.disks):
-            if served := await self._saved_into(stored, volume):
-                return Cause(Reason.HOLDS_BACKUPS, served)
-            return Cause(Reason.EXCLUDED, storage=(await self._why_no_backup(stored)).storage)
+            return await self._of_included(stored)
+        if served := await self._saved_into(stored, volume):
+            return Cause(Reason.HOLDS_BACKUPS, served)
+        for disk in backup_room.excluded(stored):
+            if disk.name == volume.name:
+                storage = (await self._why_no_backup(stored)).storage
+                if small := await backup_room.too_small_to_include(self.death, stored, disk, storage):
+                    return Cause(Reason.TOO_LARGE, small)
+                return Cause(Reason.EXCLUDED, storage=storage)
         return Cause(Reason.OUTSIDE)
+
+    async def _of_included(self, guest: StoredGuest) -> Cause:
+        """Return the cause for a volume that a backup of the guest would have."""
+        cause = await self._why_no_backup(guest)
+        if cause.reason is Reason.JOB_WITHOUT_RESULT:
+            is_shared = cause.storage in (await self.ends[Failure.MACHINE].fate(guest)).guest.shares_id_on
+            return Cause(Reason.SHARED_ID, cause.storage, cause.storage) if is_shared else cause
+        if cause.storage and await backup_room.has_oversized_disk(self.death, guest, cause.storage):
+            return Cause(Reason.TOO_LARGE, cause.storage)
+        return cause
 
     async def _why_no_backup(self, guest: StoredGuest) -> Cause:
         today = self.death.today

@@ -7,7 +7,7 @@ from functools import partial
 import trio
 from attrs import Factory, define, evolve, frozen
 
-from provd.cluster.replace.backups import BackupContent, ListedBackup
+from provd.cluster.replace.backups import BackupContent, ListedBackup, why_unfit
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
 from provd.cluster.status.shared_answers import one_dry_run
 from provd.domain.cluster.cluster import Survey
@@ -22,7 +22,7 @@ from provd.forecast.guests import Ways, after_ha
 from provd.forecast.patience import Patience
 from provd.forecast.stops.effects import what_else_stops
 from provd.forecast.stops.own_facts import OwnFacts, read_own_facts
-from provd.preflight.replacement.backup_search import BACKUPS_READ
+from provd.preflight.replacement.backup_search import BACKUPS_READ, UNFIT_READ
 from provd.preflight.replacement.collect import ReplacementReader, dead_node
 from provd.preflight.replacement.guests import FateReader
 from provd.preflight.replacement.old_machine import votes_to_lower
@@ -85,16 +85,14 @@ class Forecaster:
 
     def _forget(self, storages: Mapping[str, StorageDefinition], guests: Sequence[StoredGuest]) -> None:
         """With another key, a backup no longer opens. Each storage keeps the newest ones of a guest."""
-        vmids, counts = {one.vmid for one in guests}, Counter[tuple[str, str, int]]()
-        for one in sorted(self._opened, key=lambda it: it.at, reverse=True):
-            name = one.volume.partition(":")[0]
-            counts[key := (name, one.node, one.vmid)] += 1
-            if (
-                _access(storages.get(name)) != _access(self._storages.get(name))
-                or one.vmid not in vmids
-                or counts[key] > BACKUPS_READ
-            ):
-                del self._opened[one]
+        by_id, counts = {guest.vmid: guest for guest in guests}, Counter[tuple[str, str, int, int]]()
+        for listed in sorted(self._opened, key=lambda listed: listed.at, reverse=True):
+            name, guest = listed.storage, by_id.get(listed.vmid)
+            limit = UNFIT_READ if guest and why_unfit(self._opened[listed], guest) else BACKUPS_READ
+            counts[key := (*listed.place, listed.vmid, limit)] += 1
+            has_changed = _access(storages.get(name)) != _access(self._storages.get(name))
+            if has_changed or guest is None or counts[key] > limit:
+                del self._opened[listed]
         self._storages.update(storages)
 
     async def _try(
@@ -121,7 +119,7 @@ class Forecaster:
         facts = await self.replacements.foresee(
             host.id, death.afterwards if death.survivors else "no node is left"
         )
-        in_the_way = tuple(obstacles.of_replacement(facts))
+        in_the_way = tuple(obstacles.of_replacement(facts, loses_qdevice=death.loses_qdevice))
         plans = _Plans()
         followed = [await self._follow(host, death, one, plans) for one in Failure]
         causes = Causes(death, {ways.failure: ways.moment(Way.REPLACEMENT) for ways, _ in followed})

@@ -8,8 +8,8 @@ from functools import partial
 
 from attrs import Factory, evolve, frozen
 
-from provd.cluster.replace.remains import StoredGuest
-from provd.cluster.status.guest_config import is_true
+from provd.cluster.replace.remains import StoredGuest, needed_paths
+from provd.cluster.status.guest_config import is_runtime_path, is_true
 from provd.domain.cluster.fates import (
     Backup,
     GuestRemains,
@@ -20,12 +20,14 @@ from provd.domain.cluster.fates import (
     better_replica,
 )
 from provd.domain.forecast.result import Cause, Failure, GuestForecast, Origin, Reason, VolumeForecast, Way
+from provd.domain.forecast.steps import shared_id_advice
 from provd.domain.rescue.plan import Loss, PlannedGuest, Source, Verdict
 from provd.domain.text.wording import guest_label, listed
 from provd.forecast.aftermath import Aftermath, Left
 from provd.forecast.assumption import Death
 from provd.forecast.unsaved import has_no_data, left_out, unsaved, unused
-from provd.preflight.replacement.backup_search import list_backups, read_ahead
+from provd.preflight.replacement.backup_listing import list_backups
+from provd.preflight.replacement.backup_search import read_ahead
 from provd.preflight.replacement.witnesses import NoAnswer, each
 from provd.preflight.rescue.facts import RescueFacts
 from provd.preflight.rescue.options import missing_room
@@ -234,6 +236,8 @@ async def _judge(
         ),
     )
     notes = list(_notes(moment, found, guest, places))
+    if way is not Way.NONE and (paths := [path for path, _ in needed_paths(stored) if is_runtime_path(path)]):
+        notes.append(f"It only starts when a service of its node has created {listed(paths)}.")
     if silent and way is Way.BY_HAND:
         notes.append(
             f"provd only brings it back when {listed(silent)} answers again. "
@@ -333,6 +337,8 @@ def _notes(
         yield f"provd does not use {'; '.join(guest.passed_over)}."
     if found.way is Way.NONE:
         return
+    if guest.shares_id_on:
+        yield shared_id_advice(listed(guest.shares_id_on))
     if found.backup and guest.replica is not None:
         for one in (it for it in found.volumes if it.is_unused and it.origin is Origin.REPLICA):
             yield f"{one.key} is only left in the replica on {guest.replica.node}."

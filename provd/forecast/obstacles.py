@@ -19,9 +19,13 @@ _PASSING = frozenset({"ha", "host", "provd"})
 _SHOWN_APART = frozenset({"guests", QUORUM})
 _ANSWERED_THEN = frozenset({"disks", "protection"})
 """These cannot be overridden, but the owner only has to say a word."""
+_MOVE_QDEVICE = (
+    "Put the QDevice on a machine that needs no node, like a NAS or a Raspberry Pi: run "
+    "`pvecm qdevice remove`, and then `pvecm qdevice setup ADDRESS`."
+)
 
 
-def of_replacement(facts: ReplacementFacts) -> Iterator[Effect]:
+def of_replacement(facts: ReplacementFacts, *, loses_qdevice: bool = False) -> Iterator[Effect]:
     report = run_replacement_checks(facts)
     lacks_votes = any(one.name == QUORUM for one in report.blockers)
     for one in report.checks:
@@ -33,6 +37,10 @@ def of_replacement(facts: ReplacementFacts) -> Iterator[Effect]:
                 advice = f"Finish the steps that `provd host unfinished {facts.name}` shows. {advice}"
             severity = Severity.OBSTACLE if one.blocks else Severity.NOTE
             yield Effect(name=one.name, severity=severity, message=one.message, advice=advice)
+        elif one.name == "qdevice" and loses_qdevice and one.blocks and not one.needs_consent:
+            if facts.cluster is not None and facts.cluster.quorate:  # Otherwise `of_quorum` says it.
+                message = f"The QDevice fails with {facts.node}, and a replacement needs it back first."
+                yield Effect(name=one.name, severity=Severity.NOTE, message=message, advice=_MOVE_QDEVICE)
         elif one.name == "settings" and one.result is not Result.OK:
             yield Effect(name=one.name, severity=Severity.NOTE, message=one.message)
         elif one.blocks and (one.name != "protection" or facts.host.protected):
@@ -62,10 +70,7 @@ def of_quorum(death: Death, plan: RescuePlan) -> Iterator[Effect]:
         message += f" HA resets {listed(fenced)} after a minute, which stops the guests there too."
     if death.takes_qdevice:
         message += f" The QDevice fails with {death.node}."
-        advice = (
-            "Put the QDevice on a machine that needs no node, like a NAS or a Raspberry Pi: run "
-            "`pvecm qdevice remove`, and then `pvecm qdevice setup ADDRESS`."
-        )
+        advice = _MOVE_QDEVICE
     elif missing := [*before.offline, *([] if before.qdevice_online else ["the QDevice"])]:
         advice = f"Bring {listed(missing)} back."
     elif len({one.votes for one in before.nodes}) > 1:

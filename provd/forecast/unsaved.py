@@ -7,7 +7,7 @@ from attrs import evolve
 
 from provd.cluster.replace.jobs import read_jobs
 from provd.cluster.replace.remains import StoredGuest
-from provd.cluster.status.guest_config import holds_data
+from provd.cluster.status.guest_config import holds_data, is_runtime_path
 from provd.domain.cluster.fates import Replica
 from provd.domain.forecast.marks import EXCLUDE_PATH
 from provd.domain.forecast.result import Cause, Failure, Origin, Reason, VolumeForecast
@@ -26,7 +26,7 @@ _OF_THE_SYSTEM = re.compile(
 
 def has_no_data(path: str) -> bool:
     """For a path of the node: each system has it, or its files do not outlast a reboot."""
-    return _OF_THE_SYSTEM.match(path) is not None
+    return is_runtime_path(path) or _OF_THE_SYSTEM.match(path) is not None
 
 
 async def unused(moment: Aftermath, guest: StoredGuest, replica: Replica | None) -> list[VolumeForecast]:
@@ -54,7 +54,12 @@ async def unsaved(moment: Aftermath, guest: StoredGuest) -> list[VolumeForecast]
             keys = [*(one.key for one in mapped), *devices]
             found = [_unread(key, f"the devices and mappings of {guest.node}") for key in keys]
         else:
-            places += [(one.key, path) for one in mapped for path in equipment.mappings.get(one.path, ())]
+            places += [
+                (one.key, path)
+                for one in mapped
+                for path in equipment.mappings.get(one.path, ())
+                if not has_no_data(path)
+            ]
             found = [
                 _in_device(moment, guest, holder).as_volume(key, f"{holder} {address}")
                 for key in devices

@@ -96,7 +96,7 @@ class ScriptedCluster:
         with (
             patch.object(forecaster, "dead_node", self._dead),
             patch.object(forecaster, "read_own_facts", AsyncMock(return_value=self.own)),
-            patch.object(obstacles, "of_replacement", lambda _: ()),
+            patch.object(obstacles, "of_replacement", lambda _, **__: ()),
         ):
             [found] = await self.forecaster.look([host()])
         return found

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Prints each path among its arguments that does not exist, or whose file system is not mounted.
-# It fails if it cannot tell what should be mounted.
+# It fails if it cannot tell what should be mounted. After `--unmounted`, a path need not exist.
 
 r="${PROVD_ROOT:-}"
 export LC_ALL=C
@@ -63,4 +63,9 @@ is_there() {
 
 datasets="$(list_datasets)" || exit
 targets="$(of_fstab && of_units && of_datasets && of_storages)" || exit
+if [ "${1:-}" = --unmounted ]; then
+    shift
+    for path; do is_mounted "$path" || printf '%s\n' "$path"; done
+    exit 0
+fi
 for path; do is_there "$path" || printf '%s\n' "$path"; done

@@ -40,12 +40,21 @@ class ListedBackup:
     node: str = ""
     """The member on whose own storage it is. Empty: its storage is shared."""
 
+    @property
+    def storage(self) -> str:
+        return self.volume.partition(":")[0]
+
+    @property
+    def place(self) -> tuple[str, str]:
+        return self.storage, self.node
+
 
 @frozen
 class BackupContent:
     config: GuestConfig
     holds: frozenset[str]
     """The keys of the volumes whose data it has."""
+    at: datetime | None = None
 
 
 async def read_backups(run: Run, storage: str, vmids: Collection[int]) -> Sequence[ListedBackup]:
@@ -101,19 +110,41 @@ def _content(backup: ListedBackup, answer: str) -> BackupContent:
         raise ClusterFailed("its configuration is not valid")
     config = GuestConfig.parse("\t".join(line for line in text.splitlines() if not line.startswith("#")))
     if backup.kind == "qemu":
-        return BackupContent(config, frozenset(re.findall(r"(?m)^#qmdump#map:(\w+):", text)))
+        return BackupContent(config, frozenset(re.findall(r"(?m)^#qmdump#map:(\w+):", text)), backup.at)
     held = (one.key for one in config.volumes() if one.key == "rootfs" or (one.storage and one.backup))
-    return BackupContent(config, frozenset(held))
+    return BackupContent(config, frozenset(held), backup.at)
+
+
+def is_foreign(content: BackupContent, guest: StoredGuest) -> bool:
+    """Whether the backup is of another guest with the same ID.
+
+    A guest gets a new uid if an older node has dropped it, or if it is restored from a backup without one
+    (pve-guest-common, GuestIdentity.pm). A VM's UUID then still proves its backups from before that time.
+    Names and MAC addresses do not, because owners give them to a new guest again.
+    """
+    saved, current = content.config, guest.config
+    if saved.has_other_uid(current):
+        registered_ms = current.options("meta").get("rtime", "")
+        is_earlier = (
+            content.at
+            and registered_ms.isdecimal()
+            and content.at.timestamp() * 1000 < int(registered_ms[:15])
+        )
+        if not (is_earlier and all(config.options("smbios1").get("uuid") for config in (saved, current))):
+            return True
+    return saved.is_of(current) is False
 
 
 def why_unfit(content: BackupContent, guest: StoredGuest, *, is_chosen: bool = False) -> str:
-    """IDs are used again. So the strongest mark that both have decides whether it is this guest's.
+    """Return why provd does not restore this backup for the guest, or an empty string.
 
-    A backup that `is_chosen` by its name may have only the firmware settings.
+    A backup that `is_chosen` by its name may have another uid, or only the firmware settings.
     """
     same = content.config.is_of(guest.config)
     if not same:
         return "nothing shows that it is of this guest" if same is None else "it is of another guest"
+    if not is_chosen and is_foreign(content, guest):
+        return "it has another uid, so it seems to be of another guest"
     has_enough = guest.has_system_in(content.holds) or (is_chosen and content.holds)
     return "" if has_enough else "it has none of the guest's disks"
 

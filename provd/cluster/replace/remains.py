@@ -221,6 +221,11 @@ async def read_absent(run: Run, paths: Iterable[str]) -> Sequence[str]:
     return (await output_of(run, absent_command(paths))).splitlines()
 
 
+async def read_unmounted(run: Run, paths: Iterable[str]) -> Sequence[str]:
+    """Return the paths that belong on a file system that is not mounted."""
+    return await read_absent(run, ["--unmounted", *paths])
+
+
 async def is_running(run: Run, kind: str, vmid: int) -> bool:
     """On the guest's node."""
     return "status: running" in await output_of(run, guest_command(kind, "status", vmid))

@@ -25,9 +25,15 @@ _BLOCK_DEVICE = re.compile(r"/dev/(disk/|zvol/|mapper/|(s|v|xv)d[a-z]|nvme|md|dm
 _ON_EACH_NODE = ("/dev/net", "/dev/net/tun", "/dev/fuse", "/dev/kmsg")
 _COMMON = re.compile(
     r"/(dev/(net(/|$)|dri|fuse|kvm|kfd|accel|nvidia|apex_|vhost-|null|zero|u?random|kmsg|fb|uinput|loop|ppp"
-    r"|mapper/control)|(proc|sys|run|usr(?!/local)|lib|lib64|bin|sbin|usr/local/(s?bin|lib|cuda[^/]*)"
+    r"|mapper/control)|(proc|sys|usr(?!/local)|lib|lib64|bin|sbin|usr/local/(s?bin|lib|cuda[^/]*)"
     r"|etc/(localtime|timezone|resolv\.conf|hosts|ssl/certs|pve))(/|$))"
 )
+_RUNTIME = re.compile(r"/((var/)?run(?!/(media|mnt|mount)(/|$))|var/lock)(/|$)")
+
+
+def is_runtime_path(path: str) -> bool:
+    """Whether it is in /run, which is empty after each boot. Disks are mounted below /run/media."""
+    return _RUNTIME.match(path) is not None
 
 
 def holds_data(path: str) -> bool:
@@ -75,7 +81,7 @@ class HostPath:
     @property
     def is_common(self) -> bool:
         """Whether the same path on another node serves as well. That of a stick or of data does not."""
-        return self.is_program or _COMMON.match(self.path) is not None
+        return self.is_program or is_runtime_path(self.path) or _COMMON.match(self.path) is not None
 
     @property
     def is_portable(self) -> bool:
@@ -184,9 +190,25 @@ class GuestConfig:
         """Its strongest mark."""
         return " ".join(sorted(next(filter(None, self.marks), ())))
 
+    @property
+    def uid(self) -> str:
+        """The random identifier that Proxmox VE 9.3 adds at the first write. Empty: it has none.
+
+        It is no part of `identity`, because it appears later, and an older node drops it again.
+        """
+        uid = self.options("meta").get("uid", "")
+        return uid if re.fullmatch(r"[a-z2-7]{20}", uid) else ""
+
+    def has_other_uid(self, other: "GuestConfig") -> bool:
+        return bool(self.uid and other.uid) and self.uid != other.uid
+
     def is_of(self, other: "GuestConfig") -> bool | None:
-        """Whether both are of one guest, by the strongest mark that both have. None: there is none."""
-        marks = zip(self.marks, other.marks, strict=True)
+        """Whether both are of one guest, by the uid or the strongest mark that both have. None: unknown."""
+        if self.uid and self.uid == other.uid:
+            return True
+        uuids, creation, *weaker = zip(self.marks, other.marks, strict=True)
+        # A clone has its own uid, but the creation time of its original.
+        marks = (uuids, *weaker) if self.has_other_uid(other) else (uuids, creation, *weaker)
         return next((bool(own & theirs) for own, theirs in marks if own and theirs), None)
 
     def _volumes(self, keys: Iterable[str]) -> Iterator[Volume]:

@@ -159,10 +159,16 @@ class GuestRemains:
     """An order names it, so it counts even if a replica is newer."""
     passed_over: Sequence[str] = ()
     """Backups with its ID that are newer or did not open, each with the reason."""
+    has_unread_backup: bool = False
+    """One of them did not open, so it may still be fit."""
+    shares_id_on: Sequence[str] = ()
+    """The storages on which one of them is of another guest."""
     older: Mapping[str, str] = Factory(dict)
     """The volume ID of an older backup, by the key of each volume that it has and `backup` lacks."""
     unsearched: Sequence[str] = ()
     """Storages and members on which provd could not look for a copy."""
+    unsearched_in_node: Sequence[str] = ()
+    """The storages among them that only its dead node has, apart from the system disk."""
     restore_obstacle: str = ""
     """Why Proxmox VE would refuse to restore `backup`, as a sentence."""
     missing_room: MissingRoom | None = None
@@ -406,6 +412,9 @@ def _way_to_copies(guest: GuestRemains) -> Iterator[str]:
     others = dict.fromkeys(str(one) for one in guest.backups_wait_for if one.vmid != guest.vmid)
     if others:
         yield f"A copy there may be intact, and can be read when {' and '.join(others)} is back."
+    elif guest.unsearched_in_node and not guest.backups_wait_for:
+        storages = ", ".join(guest.unsearched_in_node)
+        yield f"{storages} is on a data disk or share of {guest.node}. provd looks there when it is back."
     elif not guest.backups_wait_for:
         yield "A copy there may be intact. If its server is a guest, bring that back first, and check again."
     elif guest.holds_own_backup:

@@ -82,8 +82,8 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
             return Step(
                 f"Backups leave out {volumes}, which seems to hold {subject}.",
                 "If it only has backups, also save those guests to another machine, and mark it as "
-                f"expendable. Otherwise take {names} out of each job for {subject} before you tick “Backup”, "
-                "or that job saves the volume into itself until it is full.",
+                f"expendable. Otherwise take {names} out of each job for {subject} before you add that data "
+                "to a backup, or that job saves it into itself until it is full.",
             )
         case Reason.JOB_DISABLED:
             return Step(
@@ -103,6 +103,19 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
                 f"{_JOBS}, press “Run now” for that job. If it fails, its log says why. "
                 "It has to run at least weekly.",
                 run,
+            )
+        case Reason.SHARED_ID:
+            return Step(
+                f"{lack}. The newest backups with such an ID on {subject} are of another guest.",
+                f"{shared_id_advice(subject)} Then back the guests up.",
+                run,
+            )
+        case Reason.TOO_LARGE:
+            return Step(
+                f"There is no recent backup of {volumes}, and one may not fit on the storage {subject}.",
+                "A full storage fails the backups of all its guests. Compare the used space with the free "
+                "space in `pvesm status`, and only back such a volume up to a storage that has the room. "
+                "If you save it in another way, leave “Backup” unticked, and mark it as expendable.",
             )
         case Reason.EXCLUDED:
             locked = listed([one.label for one in guests if _refuses_edits(one)], MOST_NAMED)
@@ -172,6 +185,13 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
                 if subject.startswith("/")
                 else "Make it answer: `pvesm status` on a node shows each storage. Then check again.",
             )
+
+
+def shared_id_advice(storages: str) -> str:
+    return (
+        f"If another cluster saves a guest with the same ID to {storages}, give each cluster its own "
+        "namespace or directory there. Otherwise the retention of one deletes the backups of the other."
+    )
 
 
 def _dies(storage: str, names: str, nodes: Sequence[str]) -> str:

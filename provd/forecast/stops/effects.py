@@ -10,9 +10,10 @@ from provd.forecast.stops.alarm import of_alarm
 from provd.forecast.stops.downtime import Downtime
 from provd.forecast.stops.hidden import of_hidden_servers
 from provd.forecast.stops.itself import of_provd
-from provd.forecast.stops.network import of_network
+from provd.forecast.stops.network import of_download, of_network
 from provd.forecast.stops.own_facts import OwnFacts
 from provd.preflight.protection import runs_provd
+from provd.profile.restore.network import uses_open_vswitch
 
 
 def what_else_stops(
@@ -44,9 +45,22 @@ def what_else_stops(
         runs_provd=runs_provd(host),
     )
     yield from of_network(downtime)
+    yield from _of_downloads(death, downtime, guests)
     yield from of_hidden_servers(downtime, guests.values())
     yield from of_provd(own, downtime)
     yield from of_alarm(own, downtime)
+
+
+def _of_downloads(death: Death, downtime: Downtime, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
+    """Yield what the new system lacks without its router. It needs its bridges before it can start one."""
+    advice = "Keep a spare router or DNS server at hand."
+    if death.survivors:
+        advice += " Or give that guest a backup or replica from which another node can run it."
+    if (settings := death.today.dead.settings) is not None and uses_open_vswitch(settings):
+        rescued = [vmid for vmid, guest in guests.items() if guest.way is Way.RESCUE]
+        yield from of_download(downtime, "its network with Open vSwitch", rescued, advice)
+    if death.survey.cluster is not None and death.survey.cluster.qdevice_votes:
+        yield from of_download(downtime, "its QDevice client", downtime.saved, advice)
 
 
 def _restarted(death: Death, guests: Mapping[int, GuestForecast]) -> frozenset[int]:

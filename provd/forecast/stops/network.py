@@ -1,6 +1,8 @@
 """The routers and name servers that stop with a node, and have no spare."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
+
+from attrs import evolve
 
 from provd.domain.cluster.servers import NETWORK, Proof, Role
 from provd.domain.forecast.result import Effect, Severity
@@ -35,6 +37,17 @@ def of_network(downtime: Downtime) -> Iterator[Effect]:
                 "Run a second one on another node, or let HA restart it. If your network works without it, "
                 f"run `provd cluster servers deny {min(vmids)} {role}`.",
             )
+
+
+def of_download(downtime: Downtime, part: str, back: Collection[int], advice: str) -> Iterator[Effect]:
+    """Say that the node's new system cannot download this part. The guests in `back` run by then."""
+    downtime, node = evolve(downtime, off=downtime.off.difference(back)), downtime.node
+    if lost := {name for role in NETWORK for name in _in_use(downtime, role, node.lower())} - {node}:
+        message = (
+            f"A new system of {node} cannot get {part} back without {listed(sorted(lost))}, "
+            "because that package comes from the internet."
+        )
+        yield Effect(name="downloads", severity=Severity.NOTE, message=message, advice=advice)
 
 
 def lost_by_provd(downtime: Downtime, role: Role) -> str:

@@ -1,24 +1,33 @@
 """Finds the newest backup that is fit for a guest of a dead member."""
 
-from collections.abc import Sequence
+import re
+from collections import Counter, defaultdict
+from collections.abc import Mapping, Sequence
 from functools import partial
 
-from attrs import evolve
+from attrs import Factory, define, evolve
 
 from provd.cluster.guest_restore.slots import backup_of
 from provd.cluster.replace import backups
-from provd.cluster.replace.remains import StorageDefinition, StoredGuest
+from provd.cluster.replace.remains import StoredGuest
 from provd.domain.cluster.fates import (
     Backup,
     GuestRemains,
     Place,
     restoration,
 )
+from provd.preflight.replacement.backup_listing import holders, is_local, list_backups
 from provd.preflight.replacement.inquiry import Inquiry
 from provd.preflight.replacement.witnesses import NoAnswer, each
 
 BACKUPS_READ = 5
-"""For each guest, provd opens at most so many to find one that is fit."""
+"""provd opens so many fit backups of a guest, and gives a storage up after so many have failed to open."""
+UNFIT_READ = 240
+"""On each storage, it passes over so many of other guests, or without disks: ten days of hourly backups."""
+LOCKED_READ = 30
+"""The same for backups with another encryption key, each of which costs a command in each search."""
+_OTHER_KEY = re.compile(r"(wrong|missing) key|manifest has no signature")
+"""The words of proxmox-backup-client."""
 OPENED_TOGETHER = 12
 """One command opens so many backups, one after the other."""
 
@@ -31,142 +40,150 @@ async def read_ahead(inquiry: Inquiry, guests: Sequence[StoredGuest]) -> None:
     for guest, (listed, _) in zip(local, await each(partial(list_backups, inquiry), local), strict=True):
         newest = next((one for one in listed if not one.defect), None)
         if newest is not None and newest not in inquiry.opened:
-            wanted.setdefault(_holders(inquiry, guest, newest)[0], []).append(newest)
+            wanted.setdefault(holders(inquiry, guest, newest)[0], []).append(newest)
     batches = [
         (node, tuple(listed[start : start + OPENED_TOGETHER]))
         for node, listed in wanted.items()
         for start in range(0, len(listed), OPENED_TOGETHER)
     ]
-    for answer in await each(lambda it: inquiry.witnesses.ask([it[0]], backups.read_contents, *it), batches):
-        inquiry.opened.update({} if isinstance(answer, NoAnswer) else answer)
+    await each(partial(_open_together, inquiry), batches)
+
+
+async def _open_together(inquiry: Inquiry, batch: tuple[str, tuple[backups.ListedBackup, ...]]) -> None:
+    node, listing = batch
+    answer = await inquiry.witnesses.ask([node], backups.read_contents, node, listing)
+    inquiry.opened.update({} if isinstance(answer, NoAnswer) else answer)
+
+
+@define
+class _Search:
+    """Opens the backups with a guest's ID, the newest first. Unfit ones do not hide those behind them."""
+
+    inquiry: Inquiry
+    guest: StoredGuest
+    waiting: list[backups.ListedBackup]
+    is_chosen: bool
+    unfit: dict[backups.ListedBackup, str] = Factory(dict)
+    """Each with the reason."""
+    unread: list[backups.ListedBackup] = Factory(list)
+    """Those among them that may still be fit."""
+    _fit_count: int = 0
+    _misses: Counter[tuple[str, str, int]] = Factory(Counter)
+
+    async def next_fit(self) -> tuple[backups.ListedBackup, Backup] | None:
+        while self.waiting and self._fit_count < BACKUPS_READ:
+            listed = self.waiting.pop(0)
+            if listed.defect:
+                self.unfit[listed] = listed.defect
+            elif backup := await self._open(listed):
+                self._fit_count += 1
+                return listed, backup
+        return None
+
+    async def _open(self, listed: backups.ListedBackup) -> Backup | None:
+        inquiry, nodes = self.inquiry, holders(self.inquiry, self.guest, listed)
+        if listed not in inquiry.opened and self._misses[(*listed.place, UNFIT_READ)] and not self.unread:
+            batch = (listed, *(other for other in self._beside(listed) if other not in inquiry.opened))
+            await _open_together(inquiry, (nodes[0], batch[:OPENED_TOGETHER]))
+        content = inquiry.opened.get(listed) or await inquiry.witnesses.ask(
+            nodes, backups.read_content, listed
+        )
+        if isinstance(content, NoAnswer):
+            self.unread.append(listed)
+            limit = LOCKED_READ if _OTHER_KEY.search(content.reason) else BACKUPS_READ
+            self._pass_over(listed, f"it cannot be read ({content.reason})", limit)
+            return None
+        inquiry.opened[listed] = content
+        backup = backup_of(self.guest, listed, content)
+        if reason := backups.why_unfit(
+            evolve(content, holds=backup.holds), self.guest, is_chosen=self.is_chosen
+        ):
+            self._pass_over(listed, reason, UNFIT_READ)
+            return None
+        return backup
+
+    def _pass_over(self, listed: backups.ListedBackup, reason: str, limit: int) -> None:
+        self.unfit[listed] = reason
+        self._misses[key := (*listed.place, limit)] += 1
+        if self._misses[key] == limit:
+            self.unread += (rest := self._beside(listed))
+            self.unfit |= dict.fromkeys(rest, f"the search has stopped after {limit} unusable backups there")
+            self.waiting = [other for other in self.waiting if other not in self.unfit]
+
+    def _beside(self, listed: backups.ListedBackup) -> list[backups.ListedBackup]:
+        return [other for other in self.waiting if other.place == listed.place and not other.defect]
 
 
 async def with_backup(inquiry: Inquiry, guest: StoredGuest, found: GuestRemains, wanted: str) -> GuestRemains:
-    listed, unsearched = await list_backups(inquiry, guest, wanted.partition(":")[0])
-    found = evolve(found, unsearched=[*found.unsearched, *unsearched], is_backup_chosen=bool(wanted))
-    passed_over, behind, opened = [], [], 0
+    """Add the newest fit backup, or the `wanted` one, and older ones that have the volumes which it lacks."""
+    listing, unsearched = await list_backups(inquiry, guest, wanted.partition(":")[0])
+    search = _Search(inquiry, guest, [row for row in listing if wanted in ("", row.volume)], bool(wanted))
     kept = restoration(found, elsewhere=inquiry.is_rescue).kept
-    needed = {one.key for one in found.volumes if one.key not in kept and not one.is_path}
-    for one in listed:
-        if wanted not in ("", one.volume) or opened == BACKUPS_READ:
-            continue
-        opened += not one.defect
-        fit = one.defect or await _open_backup(inquiry, guest, one, is_chosen=bool(wanted))
-        if not isinstance(fit, Backup):
-            passed_over.append(f"{one.volume}, because {fit}")
-            continue
-        if (final := found.backup) is not None:
-            if not fit.holds & needed > final.holds & needed:
-                behind.append(one)
-                continue
-            passed_over.append(f"{final.volume}, because it lacks {', '.join(sorted(needed - final.holds))}")
-        found = evolve(found, backup=fit, restore_obstacle=await _obstacle(inquiry, guest, one))
-        # provd's own backup must not hide a more complete one of the owner.
-        if not one.is_final or needed <= fit.holds:
-            break
-    found = evolve(found, passed_over=passed_over[:BACKUPS_READ])
-    sound = [one for one in listed if not one.defect and not wanted]
-    for one in [*behind, *sound[opened:BACKUPS_READ]]:
-        found = await _with_older(inquiry, guest, found, one, needed)
+    needed = {volume.key for volume in found.volumes if volume.key not in kept and not volume.is_path}
+    best, behind = await _best(search, needed)
+    passed_over = dict(search.unfit)
+    if best is not None:
+        listed, backup = best
+        older = await _older(search, behind, needed - backup.holds)
+        obstacle = await _obstacle(inquiry, guest, listed)
+        found = evolve(found, backup=backup, older=older, restore_obstacle=obstacle)
+    opened = (row for row in passed_over if row in inquiry.opened)
+    foreign = {row.storage for row in opened if backups.is_foreign(inquiry.opened[row], guest)}
+    return evolve(
+        found,
+        is_backup_chosen=bool(wanted),
+        unsearched=[*found.unsearched, *unsearched],
+        unsearched_in_node=[name for name in unsearched if await _is_in_dead_node(inquiry, guest, name)],
+        passed_over=_by_reason(passed_over | {row: search.unfit[row] for row in search.unread}),
+        has_unread_backup=bool(search.unread),
+        shares_id_on=sorted(foreign),
+    )
+
+
+async def _best(
+    search: _Search, needed: set[str]
+) -> tuple[tuple[backups.ListedBackup, Backup] | None, list[Backup]]:
+    """Return the backup to restore, and the older ones that were opened on the way."""
+    if (best := await search.next_fit()) is None:
+        return None, []
+    (listed, backup), behind = best, []
+    # provd's own backup must not hide a more complete one of the owner.
+    while listed.is_final and not needed <= backup.holds and (other := await search.next_fit()):
+        if other[1].holds & needed > backup.holds & needed:
+            search.unfit[listed] = f"it lacks {', '.join(sorted(needed - backup.holds))}"
+            listed, backup = other
+        else:
+            behind.append(other[1])
+    return (listed, backup), behind
+
+
+async def _older(search: _Search, opened: list[Backup], lacking: set[str]) -> dict[str, str]:
+    """Return an older backup for each lacking volume that has one, because it was excluded lately."""
+    while lacking.difference(*(backup.holds for backup in opened)) and (fit := await search.next_fit()):
+        opened = [*opened, fit[1]]
+    found: dict[str, str] = {}
+    for backup in opened:
+        found |= dict.fromkeys(sorted(backup.holds & lacking - found.keys()), backup.volume)
     return found
 
 
-async def _with_older(
-    inquiry: Inquiry, guest: StoredGuest, found: GuestRemains, listed: backups.ListedBackup, needed: set[str]
-) -> GuestRemains:
-    """A volume can have been excluded lately. Only the owner can tell whether its old data is of use."""
-    if (newer := found.backup) is None or not (lacking := needed - newer.holds - found.older.keys()):
-        return found
-    fit = await _open_backup(inquiry, guest, listed, is_chosen=False)
-    if isinstance(fit, Backup):
-        return evolve(found, older={**found.older, **dict.fromkeys(sorted(fit.holds & lacking), fit.volume)})
-    if listed in inquiry.opened:
-        return found
-    return evolve(found, passed_over=[*found.passed_over, f"{listed.volume}, because {fit}"])
-
-
-async def list_backups(
-    inquiry: Inquiry, guest: StoredGuest, only: str = ""
-) -> tuple[list[backups.ListedBackup], list[str]]:
-    """On all storages, or `only` on one. The newest comes first. Also returns where there may be more."""
-    storages = [one for one in inquiry.storages.values() if only in ("", one.storage)]
-    own = [
-        (one, "" if one.is_shared else guest.node)
-        for one in storages
-        if _may_have_backups(inquiry, guest, one)
+def _by_reason(unfit: Mapping[backups.ListedBackup, str]) -> list[str]:
+    """Name the newest backup for each reason, and count the others."""
+    volumes = defaultdict[str, list[str]](list)
+    for listed, reason in unfit.items():
+        volumes[reason].append(listed.volume)
+    return [
+        f"{newest}, because {reason}" + (f" (likewise {len(others)} more)" if others else "")
+        for reason, (newest, *others) in list(volumes.items())[:BACKUPS_READ]
     ]
-    others = [
-        (one, node)
-        for one in storages
-        if "backup" in one.content.split(",") and not one.is_shared and not one.disable
-        for node in inquiry.view.online
-        if node != guest.node and one.is_on(node) and not inquiry.has_died(one.storage, node)
-    ]
-    listed, unsearched = await _search(inquiry, guest, own + others if inquiry.is_rescue else own)
-    if not listed and not inquiry.is_rescue and inquiry.node not in inquiry.view.online:
-        # Such a storage is often configured for all nodes, and exists only on one.
-        listed, _ = await _search(inquiry, guest, others)
-    return sorted(listed, key=lambda one: one.at, reverse=True), unsearched
 
 
-async def _search(
-    inquiry: Inquiry, guest: StoredGuest, places: Sequence[tuple[StorageDefinition, str]]
-) -> tuple[list[backups.ListedBackup], list[str]]:
-    """Each storage that is not shared comes with a node."""
-
-    async def read(place: tuple[StorageDefinition, str]) -> Sequence[backups.ListedBackup] | NoAnswer:
-        storage, node = place
-        nodes = _readers(inquiry, guest, storage) if node in ("", guest.node) else [node]
-        return await inquiry.backups_on(storage.storage, nodes, guest)
-
-    listed, unsearched = [], []
-    for (storage, node), answer in zip(places, await each(read, places), strict=True):
-        if isinstance(answer, NoAnswer):
-            unsearched.append(storage.storage + ("" if node in ("", guest.node) else f" of {node}"))
-        else:
-            listed += [evolve(it, node=node) for it in answer]
-    return listed, unsearched
-
-
-def _may_have_backups(inquiry: Inquiry, guest: StoredGuest, storage: StorageDefinition) -> bool:
-    if "backup" not in storage.content.split(","):
+async def _is_in_dead_node(inquiry: Inquiry, guest: StoredGuest, name: str) -> bool:
+    storage = inquiry.storages.get(name)
+    if storage is None or storage.disable or guest.node in inquiry.view.online:
         return False
-    if storage.is_shared:
-        return True
-    is_gone = inquiry.old_system(guest.node).place_of_storage(storage) is Place.SYSTEM_DISK
-    return storage.is_on(guest.node) and (guest.node in inquiry.view.online or not is_gone)
-
-
-def _readers(inquiry: Inquiry, guest: StoredGuest, storage: StorageDefinition) -> list[str]:
-    """The guest's own node is the best one, because a restore reads the backup there."""
-    nodes = [one for one in inquiry.view.online if storage.is_on(one) and not storage.disable]
-    if inquiry.outage.why_dead(storage.storage, guest.node):
-        return []
-    if guest.node in nodes:
-        return [guest.node]
-    return nodes if storage.is_shared and not inquiry.is_served_by_dead(storage) else []
-
-
-def _holders(inquiry: Inquiry, guest: StoredGuest, listed: backups.ListedBackup) -> list[str]:
-    storage = inquiry.storages[listed.volume.partition(":")[0]]
-    return [listed.node] if listed.node else _readers(inquiry, guest, storage)
-
-
-async def _open_backup(
-    inquiry: Inquiry, guest: StoredGuest, listed: backups.ListedBackup, *, is_chosen: bool
-) -> Backup | str:
-    """Or why it is not fit. An encrypted one only opens with its key."""
-    nodes = _holders(inquiry, guest, listed)
-    content: backups.BackupContent | NoAnswer
-    if listed in inquiry.opened:
-        content = inquiry.opened[listed]
-    else:
-        content = await inquiry.witnesses.ask(nodes, backups.read_content, listed)
-    if isinstance(content, NoAnswer):
-        return f"it cannot be read ({content.reason})"
-    inquiry.opened[listed] = content
-    backup = backup_of(guest, listed, content)
-    return backups.why_unfit(evolve(content, holds=backup.holds), guest, is_chosen=is_chosen) or backup
+    is_kept = inquiry.old_system(guest.node).place_of_storage(storage) is Place.DATA_DISK
+    return is_kept and await is_local(inquiry, guest, storage)
 
 
 async def _obstacle(inquiry: Inquiry, guest: StoredGuest, listed: backups.ListedBackup) -> str:

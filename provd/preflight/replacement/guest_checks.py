@@ -14,6 +14,7 @@ from provd.domain.text.wording import age, capitalized, counted, guest_label, li
 from provd.preflight.replacement.facts import ReplacementFacts
 from provd.preflight.replacement.guest_outlook import GuestOutlook, has_its_disks
 from provd.profile.restore.apt.packages import installed
+from provd.profile.restore.network import uses_open_vswitch
 
 MOST_NAMED = 20
 KEEP_DISK = "If the old system disk still works, keep it."
@@ -188,7 +189,7 @@ def _beforehand(facts: ReplacementFacts) -> Iterator[str]:
     first = "connect another router" if facts.last_node else f"run `provd host rescue {facts.name}`"
     if facts.newcomer.onto is None:
         yield f"Network boot needs DHCP: if such a guest is also your DHCP server, {first} first."
-    if facts.old is not None and "ovs_type" in facts.old.read("etc/network/interfaces"):
+    if facts.old is not None and uses_open_vswitch(facts.old):
         yield f"In any case, {first} first, because its bridges need the package of Open vSwitch."
 
 

@@ -20,7 +20,8 @@ from provd.domain.errors import ClusterFailed
 from provd.domain.health import Reading
 from provd.domain.hosts import Host
 from provd.domain.rescue.plan import RescueRequest
-from provd.preflight.replacement.backup_search import list_backups, read_ahead
+from provd.preflight.replacement.backup_listing import list_backups
+from provd.preflight.replacement.backup_search import read_ahead
 from provd.preflight.replacement.collect import dead_node
 from provd.preflight.replacement.guests import FateReader
 from provd.preflight.replacement.old_machine import OldMachines, SignsOfLife

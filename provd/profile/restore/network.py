@@ -31,6 +31,11 @@ def stanzas(system: Settings) -> Sequence[interfaces.Stanza]:
     return interfaces.stanzas(interfaces.flattened(system))
 
 
+def uses_open_vswitch(system: Settings) -> bool:
+    """Whether its network needs that package, which the installer does not have."""
+    return any(stanza.values("ovs-type") for stanza in stanzas(system))
+
+
 def sdn_names(system: Settings) -> set[str]:
     return {one.name for one in interfaces.stanzas(system.read(interfaces.SDN))}
 

@@ -1,0 +1,109 @@
+"""provd finds each backup of a guest, and takes none of another guest. pve3 is dead."""
+
+import pytest
+from attrs import evolve
+
+from preflight.test_checks import cluster
+from preflight.test_fates import NOW, PVESH, SAVED, VM, lab  # noqa: F401
+from provd.cluster.status.guest_config import GuestConfig
+from provd.domain.cluster.servers import Role, Servers, Service
+from provd.preflight.replacement import backup_search
+
+FOREIGN = SAVED.replace("aaaa", "bbbb")
+UID, OTHER_UID = (f"meta: ctime=1,rtime={(NOW - 10 * 3600) * 1000},uid={letter * 20}\n" for letter in "ab")
+CARD, OTHER_CARD = (f"net0: name=eth0,hwaddr=BC:24:11:00:00:0{number}\n" for number in (1, 2))
+
+
+@pytest.fixture
+def site(lab):  # noqa: F811
+    for node in lab.nodes.values():
+        node.program("perl", "exit 1")
+    return lab
+
+
+def add_directory(site, **options):
+    site.storages["saves"] = {"type": "dir", "path": "/mnt/data", "content": "backup", **options}
+    site.put("mnt/data/file", "")
+    site.answer("storage/saves/contentbackup", [])
+
+
+@pytest.mark.parametrize(("file_system", "fate"), [("ext4", "unknown"), ("nfs4", "lost")])
+async def test_another_node_only_answers_for_a_directory_that_is_really_shared(site, file_system, fate):
+    add_directory(site, shared=1)
+    site.nodes["pve1"].program("findmnt", f"echo {file_system}")
+    found = await site.fate(VM)
+    assert (found.fate, "when it is back" in found.message) == (fate, fate == "unknown")
+
+
+@pytest.mark.parametrize("was_mounted", [False, True])
+async def test_a_backup_in_another_node_is_only_offered_if_that_serves_it(site, was_mounted):
+    add_directory(site, shared=1)
+    site.backup(1, SAVED, storage="saves")
+    mount = Service(role=Role.STORAGE, host="10.0.0.1", node="pve3", path="/mnt/data")
+    site.view = evolve(site.view, servers=Servers(services=(mount,) * was_mounted))
+    found = await site.fate(VM)
+    assert (bool(found.backup), "Only pve1 has it" in found.message) == (was_mounted, not was_mounted)
+
+
+@pytest.mark.parametrize(("status", "fate"), [(0, "lost"), (32, "unknown")])
+async def test_an_unmounted_backup_disk_is_not_an_empty_one(site, status, fate):
+    add_directory(site)
+    site.view = evolve(site.view, cluster=cluster(3))
+    site.has("local-lvm")
+    site.put("etc/fstab", "UUID=1 /mnt/data ext4 nofail 0 2\n")
+    site.nodes["pve3"].program("mountpoint", f"exit {status}")
+    assert (await site.fate(VM)).fate == fate
+
+
+@pytest.mark.parametrize("unfit", [FOREIGN, VM, None], ids=["foreign", "without disks", "another key"])
+async def test_many_unfit_backups_do_not_hide_a_fit_one(site, unfit):
+    site.nodes["pve1"].program("pvesh", PVESH.replace("storage is not online", "wrong key - manifest's key"))
+    for hours in range(1, 8):
+        site.backup(hours, unfit)
+    own = site.backup(96, SAVED)
+    found = await site.fate(VM)
+    assert (found.backup.volume, "likewise 6 more" in found.message) == (own, True)
+
+
+async def test_a_failing_storage_does_not_hide_another_one(site):
+    for hours in range(1, 8):
+        site.backup(hours, None)
+    site.storages["second"], site.backups = site.storages["nas"], []
+    own = site.backup(96, SAVED, storage="second")
+    assert (await site.fate(VM)).backup.volume == own
+
+
+async def test_a_search_that_gives_up_says_so(site, monkeypatch):
+    monkeypatch.setattr(backup_search, "UNFIT_READ", 1)
+    site.backup(1, FOREIGN)
+    own = site.backup(2, SAVED)
+    found = await site.fate(VM)
+    assert (found.fate, f"{own}, because the search has stopped" in found.message) == ("unknown", True)
+
+
+@pytest.mark.parametrize(
+    ("saved", "current", "is_own"),
+    [
+        pytest.param(UID.replace("ctime=1,", "") + OTHER_CARD, UID + CARD, True, id="new card"),
+        pytest.param(CARD, UID + CARD, True, id="backup from before 9.3"),
+        pytest.param(UID + CARD, CARD, True, id="an older node has dropped the uid"),
+        pytest.param(OTHER_CARD, UID + CARD, False, id="foreign backup from before 9.3"),
+        pytest.param(OTHER_UID + CARD, UID + CARD, False, id="created again with the same card"),
+        pytest.param(OTHER_UID + OTHER_CARD, UID + CARD, False, id="clones of one template"),
+    ],
+)
+async def test_the_uid_tells_the_backups_of_a_container(site, saved, current, is_own):
+    container = "hostname: web\nrootfs: local-lvm:vm-100-disk-0\n"
+    site.backup(20, container + saved, "lxc")
+    assert bool((await site.fate(container + current, kind="lxc")).backup) == is_own
+
+
+async def test_a_vm_with_a_new_uid_keeps_only_its_earlier_backups(site):
+    site.backup(1, SAVED + OTHER_UID)
+    earlier = site.backup(20, SAVED + OTHER_UID)
+    assert (await site.fate(VM + UID)).backup.volume == earlier
+
+
+def test_the_first_uid_keeps_the_marks_of_the_owner_valid():
+    with_uid = GuestConfig.parse(f"meta: uid={'a' * 20}\t{CARD}")
+    assert with_uid.identity == GuestConfig.parse(CARD).identity
