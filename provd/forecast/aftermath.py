@@ -85,6 +85,10 @@ class Aftermath(FateReader):
             return Place.UNKNOWN, ""
         return await super()._locate(home, volume)
 
+    async def _missing_paths(self, guest: StoredGuest) -> list[str]:
+        """Return none, because today's system cannot tell what its successor would lack."""
+        return []
+
     async def left_of(self, place: str, node: str) -> Left:
         """For a storage, a volume, or a path of `node`."""
         storage = self.storages.get(place.partition(":")[0])

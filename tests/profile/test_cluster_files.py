@@ -11,6 +11,7 @@ from provd.domain.cluster.servers import Servers
 from provd.domain.errors import ProfileFailed
 from provd.domain.forecast.result import Failure, NodeForecast, Origin, Scenario
 from provd.operations.steps.last_node import REFUSED, SOURCE, WRITE
+from provd.preflight.replacement.last_forecast import with_last_forecast
 from provd.preflight.replacement.last_node import saved_fates
 from provd.preflight.replacement.places import DeadNode
 from provd.profile.cluster_files.prepare import HA, KEYS, REPLICATION, STORAGE, ClusterFiles
@@ -177,7 +178,8 @@ def test_the_last_forecast_names_the_backup_of_the_same_guest(name):
     scenario = Scenario(failure=Failure.MACHINE, guests=(duty_lab.guest(Origin.BACKUP, identity="web"),))
     seen = NodeForecast(node="pve1", at=datetime.now(UTC), scenarios=(scenario,))
     saved, at = ClusterFiles(entries(files)), seen.at + duty_lab.DAY
-    [found] = saved_fates(saved, "pve1", DeadNode(Settings({})), at, Servers(), [seen])
+    [found] = saved_fates(saved, "pve1", DeadNode(Settings({})), at, Servers())
+    found = with_last_forecast(found, [seen], at)
     assert found.fate == "unknown"
     assert ("24 h ago saw the backup nas:backup/b, now 33 h old" in found.message) is (name == "web")
 

@@ -217,7 +217,10 @@ def _plan(report: Json, body: Json) -> dict[str, list[str]]:
 def _restore(guest: Json, body: Json) -> str:
     is_possible = guest.get("restorable", guest["backup"])
     if guest["vmid"] not in body.get("restore_guests", ()):
-        return f" --restore-guest {guest['vmid']} restores it." if is_possible else ""
+        offer = "restores it" if guest["backup"] else "restores it if it needs and has a backup"
+        if guest.get("had_no_backup"):
+            offer = "only helps if you have made one since"
+        return f" --restore-guest {guest['vmid']} {offer}." if is_possible else ""
     if not is_possible:
         return f" --restore-guest {guest['vmid']} does not restore it, so leave that out."
     return " provd restores it." if guest["backup"] else " provd restores it if it needs and has a backup."

@@ -147,6 +147,8 @@ class GuestRemains:
     runs: bool = False
     machine: str = ""
     """The machine type of a VM, like `pc-q35-10.1`."""
+    identity: str = ""
+    """Tells it from another guest with the same ID."""
     is_template: bool = False
     is_unfinished: bool = False
     """A restore runs, or was interrupted."""
@@ -204,6 +206,12 @@ class GuestRemains:
         return not self.is_unfinished and all(one.is_found for one in self.volumes)
 
     @property
+    def has_no_backup(self) -> bool:
+        """Whether it needs one, and a complete search has found none."""
+        is_open = self.runs or self.is_unfinished or self.unsearched or self.has_unread_backup
+        return self.backup is None and not is_open and any(volume.place in GONE for volume in self.volumes)
+
+    @property
     def replica_lacks(self) -> tuple[str, ...]:
         holds = self.replica.holds if self.replica is not None else frozenset()
         return tuple(
@@ -251,6 +259,8 @@ class GuestFate:
     """The one that provd can restore."""
     replica: Replica | None = None
     """The one from which provd can start it."""
+    had_no_backup: bool = False
+    """provd cannot search for one yet, but the last forecast saw none that would survive."""
 
 
 def fate_of(guest: GuestRemains, at: datetime) -> GuestFate:

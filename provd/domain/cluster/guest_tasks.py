@@ -68,6 +68,12 @@ class Finding:
     replica: str = ""
     """The member that has it."""
     replica_lacks: tuple[str, ...] = ()
+    is_start_blocked: bool = False
+    """It has its disks, and `message` says what the owner has to do before a start."""
+
+    def accepts(self, action: GuestAction) -> bool:
+        """Whether an order may ask for it. The owner can have cleared the way for a start since this look."""
+        return action in self.actions or (action is GuestAction.START and self.is_start_blocked)
 
 
 @frozen(kw_only=True)
@@ -84,8 +90,9 @@ class GuestTask:
 def finding_of(found: GuestFate) -> Finding:
     guest, replica = found.guest, found.replica
     backup = found.backup if guest.is_node_online else None
+    is_in_place = guest.is_whole and guest.is_node_online and not guest.is_template
     possible = {
-        GuestAction.START: guest.is_whole and guest.is_node_online and not guest.is_template,
+        GuestAction.START: is_in_place and not guest.start_obstacles,
         GuestAction.REPLICA: replica is not None,
         GuestAction.RESTORE: backup is not None,
         GuestAction.RESCUE: not guest.is_node_online and not guest.has_moved and _may_have_source(guest),
@@ -102,6 +109,7 @@ def finding_of(found: GuestFate) -> Finding:
         backup_lacks=guest.backup_lacks if backup else (),
         replica=replica.node if replica else "",
         replica_lacks=guest.replica_lacks if replica else (),
+        is_start_blocked=is_in_place and bool(guest.start_obstacles),
     )
 
 

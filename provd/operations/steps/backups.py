@@ -81,6 +81,19 @@ def needs_of(found: GuestFate) -> tuple[int, ...]:
     return tuple(one.vmid for one in found.guest.disks_wait_for if one.vmid != found.guest.vmid)
 
 
+def worth_trying(
+    context: Context, orders: Sequence[GuestOrder], fates: Sequence[GuestFate]
+) -> list[GuestOrder]:
+    """Leave out the restores for which the plan had no backup, and the search has found none.
+
+    No repair could finish them. Those guests stay on the list, and `RESTORE_GUESTS` reports the loss.
+    """
+    past = context.fleet.store.read(lambda db: replacements.current(db, context.host_id))
+    hoped_for = {restore.vmid for restore in (past.restores if past else ()) if restore.shown is None}
+    lost = hoped_for.intersection(fate.guest.vmid for fate in fates if fate.guest.has_no_backup)
+    return [order for order in orders if order.backup or order.vmid not in lost]
+
+
 async def carry_out_in_order(
     context: Context, orders: Sequence[GuestOrder], fates: Sequence[GuestFate]
 ) -> list[str]:
@@ -94,7 +107,7 @@ async def _restore(context: Context) -> str:
     orders = [one for one in chosen(context) if one.vmid not in tried]
     try:
         fates = await settled_fates(context)
-        problems = await carry_out_in_order(context, orders, fates)
+        problems = await carry_out_in_order(context, worth_trying(context, orders, fates), fates)
         fates = await _list(context, adds=False) if orders else fates
     except ClusterFailed as exc:
         message = f"provd could not look for the disks of its guests: {exc}"
@@ -103,6 +116,10 @@ async def _restore(context: Context) -> str:
         if not one.guest.is_whole and not one.guest.runs:
             message = f"guest {one.guest.vmid} keeps its configuration. {one.message}"
             await context.report(Event.GUEST_WITHOUT_DISKS, message, Level.WARNING)
+        elif one.guest.start_obstacles and any(order.vmid == one.guest.vmid for order in orders):
+            await context.report(
+                Event.GUEST_NOT_STARTED, f"guest {one.guest.vmid}: {one.message}", Level.WARNING
+            )
     if problems:
         raise context.incomplete(Event.GUEST_WITHOUT_DISKS, "; ".join(problems))
     tasks = context.fleet.store.read(lambda db: guest_tasks.of(db, context.host_id))

@@ -85,9 +85,11 @@ class _Search:
         if listed not in inquiry.opened and self._misses[(*listed.place, UNFIT_READ)] and not self.unread:
             batch = (listed, *(other for other in self._beside(listed) if other not in inquiry.opened))
             await _open_together(inquiry, (nodes[0], batch[:OPENED_TOGETHER]))
-        content = inquiry.opened.get(listed) or await inquiry.witnesses.ask(
-            nodes, backups.read_content, listed
-        )
+        content: backups.BackupContent | NoAnswer
+        if listed in inquiry.opened:
+            content = inquiry.opened[listed]
+        else:
+            content = await inquiry.witnesses.ask(nodes, backups.read_content, listed)
         if isinstance(content, NoAnswer):
             self.unread.append(listed)
             limit = LOCKED_READ if _OTHER_KEY.search(content.reason) else BACKUPS_READ

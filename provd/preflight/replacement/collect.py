@@ -25,6 +25,7 @@ from provd.preflight.facts import Facts, Restoration
 from provd.preflight.onto import OntoReader, Target
 from provd.preflight.replacement.facts import Candidate, ReplacementFacts, ReplaceRequest
 from provd.preflight.replacement.guests import read_fates
+from provd.preflight.replacement.last_forecast import with_last_forecast
 from provd.preflight.replacement.last_node import read_last_node, saved_fates
 from provd.preflight.replacement.old_machine import OldMachines, SignsOfLife
 from provd.preflight.replacement.places import DeadNode
@@ -35,7 +36,7 @@ from provd.profile.restore import network
 from provd.profile.restore.changes import machine_of
 from provd.profile.restore.settings import Settings
 from provd.store import hosts
-from provd.store.cluster import member_machines, moves, rescued, sitters, snapshots
+from provd.store.cluster import forecasts, member_machines, moves, rescued, sitters, snapshots
 from provd.store.database import Db
 from provd.store.machines import identities, inspections
 
@@ -50,7 +51,17 @@ class ReplacementReader:
 
     async def collect(self, host_id: HostId, request: ReplaceRequest) -> ReplacementFacts:
         """Raises `Invalid`, `NotFound`, and `Conflict` if the other machine is in use."""
-        found = await self._of_node(host_id, request)
+        found = await self._with_guests(await self._of_node(host_id, request))
+        if isinstance(found.guests, str):
+            return found
+        seen = self.old_system.store.read(forecasts.everyone).values()
+        fates = [
+            fate if fate.guest.vmid in found.sitters else with_last_forecast(fate, seen, found.newcomer.at)
+            for fate in found.guests
+        ]
+        return evolve(found, guests=fates)
+
+    async def _with_guests(self, found: ReplacementFacts) -> ReplacementFacts:
         if not isinstance(found.survey, Survey) or (found.member is not None and found.member.online):
             return found
         former = found.snapshot.facts.guests if found.snapshot is not None else ()
@@ -165,7 +176,6 @@ class ReplacementReader:
                 DeadNode(facts.old, facts.new_disks),
                 newcomer.at,
                 facts.servers,
-                last.forecasts,
             ),
         )
 

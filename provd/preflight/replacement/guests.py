@@ -29,6 +29,7 @@ from provd.domain.text.untrusted_json import one_line
 from provd.preflight.replacement.backup_search import with_backup
 from provd.preflight.replacement.detaching import with_way_to_detach
 from provd.preflight.replacement.inquiry import Inquiry
+from provd.preflight.replacement.missing_paths import missing_paths
 from provd.preflight.replacement.outage import Outage, known_servers
 from provd.preflight.replacement.places import DeadNode
 from provd.preflight.replacement.room import missing_at_home
@@ -114,12 +115,14 @@ class FateReader(Inquiry):
             volumes=volumes,
             runs=is_online and listed is not None and listed.status == "running" and await self._runs(guest),
             machine=guest.machine,
+            identity=guest.config.identity,
             is_template=is_true(guest.config.settings.get("template")),
             is_unfinished=guest.config.settings.get("lock") == "create",
             ha_state=service.state if service else "",
         )
         if not found.runs and not found.is_template:
-            found = evolve(found, start_obstacles=await self._start_obstacles(guest))
+            missing = await self._missing_paths(guest) if found.is_whole and is_online else []
+            found = evolve(found, start_obstacles=[*await self._start_obstacles(guest), *missing])
         if not found.is_whole and not found.runs:
             found = await with_backup(self, guest, await self._with_replica(guest, found), backup)
             found = evolve(found, missing_room=await missing_at_home(self, guest, found))
@@ -140,6 +143,10 @@ class FateReader(Inquiry):
                 command = f"qm set {guest.vmid} --{one.key} none,media=cdrom"
                 found.append(f"Its CD image is gone, so it only starts after `{command}`.")
         return found
+
+    async def _missing_paths(self, guest: StoredGuest) -> list[str]:
+        """Return what its node lacks for it. The plan of a rescue compares that with all nodes itself."""
+        return [] if self.is_rescue else await missing_paths(self.witnesses, guest)
 
     async def _runs(self, guest: StoredGuest) -> bool:
         """The cluster can still list the status that the old system has reported."""

@@ -13,12 +13,10 @@ from provd.domain.cluster.revival import Revival
 from provd.domain.cluster.servers import Servers
 from provd.domain.cluster.snapshot import Snapshot
 from provd.domain.errors import ProfileFailed, StoreError, StoreUnavailable
-from provd.domain.forecast.marks import guests_in
-from provd.domain.forecast.result import NodeForecast
 from provd.domain.hosts import Host
 from provd.domain.machines.power import PowerState
 from provd.domain.text.untrusted_json import one_line
-from provd.domain.text.wording import age, duration, listed
+from provd.domain.text.wording import duration, listed
 from provd.preflight.replacement.old_machine import OldMachines
 from provd.preflight.replacement.outage import Outage, known_servers
 from provd.preflight.replacement.places import DeadNode
@@ -26,7 +24,7 @@ from provd.profile.cluster_files.prepare import CLUSTER_ID, HA, REPLICATION, STO
 from provd.profile.cluster_files.save import cluster_part
 from provd.profile.old_system import OldSystem
 from provd.store import hosts
-from provd.store.cluster import forecasts, snapshots
+from provd.store.cluster import snapshots
 from provd.store.database import Db
 
 NAME = "last node"
@@ -47,7 +45,6 @@ class LastNode:
     """Why the newest configuration is not used, as a sentence."""
     newer: ClusterFiles | None = None
     """The newest configuration, if the owner has chosen an older one."""
-    forecasts: Sequence[NodeForecast] = ()
 
 
 async def read_last_node(
@@ -75,7 +72,6 @@ async def read_last_node(
             powered=[one.hostname for one in others if (await machines.power_of(one))[0] is PowerState.ON],
             passed_over=passed_over,
             newer=await _newer_files(old_system, snapshot) if snapshot.id == wanted else None,
-            forecasts=list(read(forecasts.everyone).values()),
         )
     return None
 
@@ -213,7 +209,6 @@ def saved_fates(
     dead: DeadNode,
     at: datetime,
     record: Servers,
-    seen: Sequence[NodeForecast] = (),
 ) -> list[GuestFate]:
     """No node can look for disks or backups yet."""
     storages = files.storages
@@ -247,6 +242,7 @@ def saved_fates(
             node=node,
             volumes=volumes,
             machine=guest.machine,
+            identity=guest.config.identity,
         )
         found = fate_of(outage.explain(evolve(remains, unsearched=unsearched)), at)
         if not with_backups and any(one.place in GONE for one in volumes):
@@ -258,21 +254,4 @@ def saved_fates(
         losses = "".join(f"{one}. " for one in volumes if one.place in GONE)
         return evolve(found, message=f"{losses}provd looks for its disks and backups when {node} is back.")
 
-    return [_with_last_backup(fate(one), one, seen, at) for one in own]
-
-
-def _with_last_backup(
-    fate: GuestFate, guest: StoredGuest, seen: Sequence[NodeForecast], at: datetime
-) -> GuestFate:
-    """The fate stays unknown, because that backup may be gone."""
-    found = [
-        (forecast.at, one.data_at, one.backup)
-        for forecast in seen
-        for one in guests_in([forecast])
-        if one.backup and one.data_at and one.vmid == guest.vmid and one.identity == guest.config.identity
-    ]
-    if not found or fate.fate is not Fate.UNKNOWN:
-        return fate
-    seen_at, data_at, backup = max(found)
-    hint = f"The forecast of {age(seen_at, at)} ago saw the backup {backup}, now {age(data_at, at)} old."
-    return evolve(fate, message=f"{fate.message} {hint}")
+    return [fate(guest) for guest in own]

@@ -66,6 +66,8 @@ class GuestFateView(TypedDict):
     """What `restore_guests` would restore."""
     restorable: bool
     """`restore_guests` can name it. Without `backup`, provd looks for one after the join."""
+    had_no_backup: bool
+    """The last forecast saw no backup of it that would survive."""
     replica: str | None
     """The node on which provd can start it from a replica."""
     volumes: Sequence[VolumeFateView]
@@ -151,6 +153,7 @@ def _fate_view(facts: ReplacementFacts, found: GuestFate) -> GuestFateView:
         "message": f"{found.message} provd restores its final backup {final}." if final else found.message,
         "backup": found.backup.volume if found.backup is not None else None,
         "restorable": facts.outlook.can_restore(found) and not final,
+        "had_no_backup": found.had_no_backup,
         "replica": found.replica.node if found.replica is not None else None,
         "volumes": [
             {

@@ -138,7 +138,9 @@ async def _bring_up(context: Context, vmids: Collection[int]) -> set[int]:
     try:
         fates = await backups.settled_fates(context)
         needed = _with_their_servers(orders.keys() & vmids, fates)
-        due = [one for one in orders.values() if one.vmid in needed]
+        due = backups.worth_trying(
+            context, [order for order in orders.values() if order.vmid in needed], fates
+        )
         if problems := await backups.carry_out_in_order(context, due, fates):
             raise ClusterFailed("; ".join(problems))
     except ClusterFailed as exc:
