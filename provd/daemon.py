@@ -26,7 +26,7 @@ from provd.health.watch import WATCH
 from provd.images.tool_access import ServedFiles
 from provd.netboot import boot_servers
 from provd.notifications import certificates, pending_updates
-from provd.operations import inventory_outbox
+from provd.operations import inventory_outbox, temporary_options
 from provd.operations.hardware_history import MemberHardware
 from provd.operations.late_downloads import LateDownloads
 from provd.profile.restore import spool
@@ -200,6 +200,7 @@ def add_duties(parts: Parts, https_end: datetime | None) -> None:
         Assignment(certificates.CERTIFICATES, lambda _: check_certificates(), at_start=True),
         Assignment(PRUNE, lambda _: prune(parts), at_start=True),
         MemberHardware(fleet, connection).assignment,
+        temporary_options.assignment(fleet, old_system.admin),
         LateDownloads(fleet, old_system.admin, parts.operations).assignment,
         *Upkeep(old_system.snapshots, old_system.archives, connection.clock_doubt).assignments,
     ):

@@ -9,7 +9,16 @@ from provd.domain.hosts import OperationId
 from provd.domain.operations import Kind, Operation
 from provd.domain.rescue.home import OldVolume
 from provd.store import leftovers, operations, steps
-from provd.store.cluster import departures, guest_progress, maintenance, rescued, safeguards, sitters, updates
+from provd.store.cluster import (
+    departures,
+    guest_progress,
+    maintenance,
+    paused_replication,
+    rescued,
+    safeguards,
+    sitters,
+    updates,
+)
 from provd.store.database import Db, now
 
 ONE_AT_A_TIME = (Kind.UPDATE, Kind.RESTART, Kind.MAINTENANCE, Kind.RETURN, Kind.MOVE)
@@ -42,6 +51,8 @@ class Away:
     """The replication jobs that provd has disabled only while their target is away."""
     set_aside: frozenset[tuple[str, int]] = frozenset()
     """Hosts, each with one of its former or restored guests of which provd has set a copy aside."""
+    paused_replicas: frozenset[tuple[str, int]] = frozenset()
+    """Nodes, each with a guest whose job to it provd has removed for now."""
     old_volumes: frozenset[tuple[str, int, OldVolume]] = frozenset()
     """Hosts, each with a rescued guest and a volume that it has left there."""
     receiving: frozenset[str] = frozenset()
@@ -60,6 +71,7 @@ class Away:
             outdated=updates.outdated(db),
             suspended_jobs=leftovers.suspended_jobs(db),
             set_aside=leftovers.guests_set_aside(db),
+            paused_replicas=paused_replication.replicas(db),
             sitting_out=sitters.vmids(db),
             old_volumes=rescued.kept(db),
             receiving=guest_progress.receiving(db, except_for=except_for),
@@ -76,6 +88,7 @@ class Away:
             outdated=later.outdated,
             suspended_jobs=self.suspended_jobs | later.suspended_jobs,
             set_aside=later.set_aside,
+            paused_replicas=later.paused_replicas,
             sitting_out=later.sitting_out,
             old_volumes=later.old_volumes,
             receiving=self.receiving | later.receiving,

@@ -55,7 +55,8 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
     return found + [
         Copy(vmid, name, f"provd host unfinished {host} --dismiss {set_aside_step(vmid)}")
         for host, vmid in sorted(away.set_aside)
-        if vmid not in explained and (host == name.lower() or is_unread)
+        if vmid not in explained
+        and (host == name.lower() or (name.lower(), vmid) in away.paused_replicas or is_unread)
     ]
 
 
@@ -85,6 +86,9 @@ def moved_by_ha(absence: Absence, facts: AbsenceFacts) -> Check | None:
     found = [one for node in others for one in copies_on(node.name, survey, facts.away) if one.vmid in vmids]
     places = Places(absence, facts)
     found = [one for one in found if one.volume is None or is_endangered(places, one.vmid, one.volume)]
+    if survey.replication is not None:  # Without a job, a migration overwrites nothing on ZFS.
+        with_job = behind_jobs(survey.replication, facts.away)
+        found = [copy for copy in found if copy.volume is not None or copy in with_job]
     return overwritten_by_ha(found) if found else None
 
 

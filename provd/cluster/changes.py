@@ -181,7 +181,7 @@ class ClusterAdmin:
         member, permissions = await self._reader(password, avoid), SharedAnswers()
         return await read_replication(member, await read_guests(member, permissions), permissions)
 
-    async def jobs_without_run(self, node: str) -> frozenset[str]:
+    async def jobs_without_run(self, node: str) -> Mapping[str, bool]:
         return await read_jobs_without_run(await self._reader(None), node)
 
     async def affinities(self, password: Secret | None) -> Mapping[int, Affinity]:

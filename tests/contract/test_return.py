@@ -129,7 +129,8 @@ async def test_a_migration_that_cannot_allocate_frees_an_old_volume_unless_that_
     await two.output(rename_command(vmid, disk, kept))
     await fail_to_allocate(0)
     await one.output(migrate)
-    assert "already exists" in await two.refusal(rename_command(vmid, disk, kept))
+    assert f"uses {disk}" in await two.refusal(rename_command(vmid, disk, kept))
+    assert "already exists" in await two.refusal(rename_command(vmid, kept, disk))
     await two.output(commands.refit_command(await scratch.stored(), [("scsi1", kept)], [], {}, 9))
     await two.output(f"qm start {vmid} && qm stop {vmid}")
     assert [await scratch.read(two, name) for name in (disk, kept)] == ["restored", "survivor"]

@@ -39,6 +39,6 @@ def test_paused_jobs_follow_the_guest_and_the_changes_of_the_owner(node, existin
         PausedJob(id="100-0", target="pve1", was_enabled=True),
         PausedJob(id="100-1", target="pve3", was_enabled=True, is_removed=True),
     )
-    paused = PausedReplication(vmid=100, disks={}, nodes=("pve1", "pve2", "pve3"), jobs=jobs)
+    paused = PausedReplication(vmid=100, settings={}, nodes=("pve1", "pve2", "pve3"), jobs=jobs)
     now = [ReplicationJob(id=job, guest=100, source=node, target=target) for job, target in existing.items()]
     assert {job.id: job.target for job in paused.following(node, now).jobs} == expected

@@ -31,6 +31,9 @@ def _places(state):
     existing = {text for _, text in volumes}
     existing |= {text for _, details in backups for text in details.get("data", {}).values()}
     for storage in state.storages:
+        if storage.kept_in and storage.shown not in existing:  # The disk of its server is gone.
+            volumes = [(key, text) for key, text in volumes if f" {storage.storage}:" not in key]
+            backups = [backup for backup in backups if backup[0] not in storage.backup_details]
         for served in (json.loads(storage.earlier[text]) for text in existing & storage.earlier.keys()):
             volumes += [(key, volume["data"]) for key, volume in served["volumes"].items()]
             backups += served["details"].items()

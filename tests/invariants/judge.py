@@ -22,7 +22,7 @@ class Judge:
         self.disks, self._undo = DiskRule(self._rows), UndoRule(self._rows)
         self.violations = {}
         """The cause of each. A violation begins with the name of its invariant, such as `I1`."""
-        self._commands = []
+        self._commands, self._taken = [], 0
 
     @contextmanager
     def during(self, command):
@@ -48,9 +48,8 @@ class Judge:
 
     def after_edit(self, state, cause):
         self._note(self.data.losses(state, cause), cause)
-        self._note(
-            (f"I2: guest {vmid} was taken from a node that runs it" for vmid in state.left_running), cause
-        )
+        taken, self._taken = state.left_running[self._taken :] if cause else (), len(state.left_running)
+        self._note((f"I2: guest {vmid} was taken from a node that runs it" for vmid in taken), cause)
         self._note(self.quorum.losses(state, cause, true_time()), cause)
         self._undo.follow(state, is_by_provd=bool(cause and self._commands))
 

@@ -68,5 +68,5 @@ def _settings(state):
             if re.fullmatch(r"(mp|scsi|virtio|sata|ide)\d+", key):
                 for option, default in (("backup", "0" if guest.type == "lxc" else "1"), ("shared", "0")):
                     value = re.search(rf",{option}=(\w+)", line)
-                    pattern = rf"\b{guest.vmid}\b.*\b{option}=|bring_back_guests.*\b{guest.vmid}\b"
+                    pattern = rf"\b{guest.vmid}\b.*\b{option}="
                     yield (f"`{option}` in {key} of {guest.vmid}", pattern), value[1] if value else default

@@ -43,6 +43,8 @@ async def context(monkeypatch):
     it.answers.read_volumes.return_value = {VOLUME}
     it.answers.read_last_start.return_value = "a start"
     it.answers.back_up.side_effect = ["nas:first", "nas:second"]
+    it.answers.options_for = Mock()
+    monkeypatch.setattr(back_up, "temporary_options", AsyncMock())
     monkeypatch.setattr(back_up, "remains", it.answers)
     monkeypatch.setattr(back_up, "_save", AsyncMock(side_effect=lambda _, one: it.saved.update({100: one})))
     for module in (back_up, bring_back):

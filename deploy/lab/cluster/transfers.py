@@ -16,7 +16,8 @@ def replicated(state: ClusterState, guest: Guest) -> list[str]:
     return [
         volid
         for key, volid in _local(state, guest).items()
-        if contents.storage_of(state, volid).type == "zfspool" and "replicate=0" not in guest.config[key]
+        if contents.storage_of(state, volid).type == "zfspool"
+        and {"replicate=0", "media=cdrom"}.isdisjoint(guest.config[key].split(","))
     ]
 
 

@@ -14,6 +14,7 @@ from provd.cluster.replace.remains import Run, StoredGuest, output_of
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.guest_config import is_true
 from provd.domain.cluster.sit_out import Sitter
+from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed
 from provd.domain.text.untrusted_json import one_line
 
@@ -87,13 +88,21 @@ async def _require_one_file_system(run: Run, volume: str) -> None:
         )
 
 
+def options_for(guest: StoredGuest, keys: Collection[str]) -> list[TemporaryOption]:
+    """Return the options with which vzdump saves exactly the volumes with these keys."""
+    options = []
+    for disk in guest.disks:
+        original = guest.config.options(disk.key).get("backup")
+        is_held = guest.kind != "lxc" if original is None else is_true(original)
+        if _CAN_BE_LEFT_OUT.fullmatch(disk.key) and is_held != (disk.key in keys):
+            options.append(TemporaryOption(disk.key, "backup", str(int(not is_held)), original))
+    return options
+
+
 def _changes(guest: StoredGuest, keys: Collection[str]) -> Iterator[str]:
-    for one in guest.disks:
-        is_held = is_true(guest.config.options(one.key).get("backup", "0" if guest.kind == "lxc" else "1"))
-        if _CAN_BE_LEFT_OUT.fullmatch(one.key) and is_held != (one.key in keys):
-            value = guest.config.settings[one.key]
-            rest = ",".join(part for part in value.split(",") if not part.startswith("backup="))
-            yield from (f"{one.key}: {value}", f"{one.key}: {rest},backup={int(not is_held)}")
+    for option in options_for(guest, keys):
+        line = guest.config.settings[option.key]
+        yield from (f"{option.key}: {line}", f"{option.key}: {option.applied_to(line)}")
 
 
 async def require_complete(run: Run, guest: StoredGuest, keys: Collection[str], volume: str) -> None:

@@ -5,6 +5,14 @@
 # That leaves the snapshots of LVM-thin and Btrfs behind, where the next volume with the old name would own them.
 # They go first, so that another attempt finds what is left.
 
+# HA can have brought the guest here since provd has looked.
+for conf in "${PROVD_ROOT:-}/etc/pve/nodes/$(hostname | cut -d . -f 1)"/*/"$1.conf"; do
+    if [ -e "$conf" ] && grep -v '^#' "$conf" | tr ' ,=' '\n' | grep -qxF -- "$2"; then
+        echo "guest $1 uses $2" >&2
+        exit 1
+    fi
+done
+
 # shellcheck disable=SC2016
 flock -o "${PROVD_ROOT:-}/var/lock/provd-guest-$1" timeout 120 perl -MPVE::Storage -e '
     use strict;

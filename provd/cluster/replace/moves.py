@@ -16,6 +16,7 @@ from provd.cluster.ssh.shell import shell
 from provd.cluster.status.guest_config import GuestConfig
 
 _TAKE_OVER = files(__package__).joinpath("take_over.sh").read_text()
+_SET_LINES = files(__package__).joinpath("set_lines.sh").read_text()
 _TAKE_BACK = PLACEHOLDER + files(__package__).joinpath("take_back.sh").read_text()
 _UNFINISHED = PLACEHOLDER + files(__package__).joinpath("unfinished_moves.sh").read_text()
 # Nothing is printed before the end, because a program that writes to a closed connection dies.
@@ -83,3 +84,9 @@ async def read_unfinished(run: Run, node: str) -> Sequence[UnfinishedMove]:
         )
         for target, directory, vmid, state, text in found
     ]
+
+
+def set_lines_command(guest: StoredGuest, lines: Iterable[tuple[str, str]]) -> str:
+    """Return the command that gives these keys of a guest other values, from any node with quorum."""
+    text = "\n".join(f"{key}: {value}" for key, value in lines)
+    return shell(_SET_LINES, guest.file_on(guest.node), guest.checksum, text)

@@ -217,8 +217,8 @@ async def read_replication(
     return survey_parse.parse_replication(data, guests, asked(member, path))
 
 
-async def read_jobs_without_run(member: Member, node: str) -> frozenset[str]:
-    """Return the replication jobs of this node's guests of which the node knows no successful run.
+async def read_jobs_without_run(member: Member, node: str) -> dict[str, bool]:
+    """Return the replication jobs of which this node knows no successful run, and whether each runs now.
 
     That includes the jobs of each guest that has arrived without a migration, as in a recovery by HA.
     """

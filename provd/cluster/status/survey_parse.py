@@ -125,6 +125,7 @@ class JobRow:
 class JobStatusRow:
     id: str
     last_sync: int = 0
+    pid: int = 0
 
 
 @frozen(kw_only=True)
@@ -379,10 +380,10 @@ def parse_replication(data: object, guests: Iterable[Guest], asked: str) -> tupl
     return tuple(row.job(homes.get(row.guest, row.source)) for row in found)
 
 
-def parse_jobs_without_run(data: object, asked: str) -> frozenset[str]:
+def parse_jobs_without_run(data: object, asked: str) -> dict[str, bool]:
     """Parse `/nodes/NODE/replication`."""
     found = (parse(JobStatusRow, row, asked) for row in rows(data, asked))
-    return frozenset(row.id for row in found if not row.last_sync)
+    return {row.id: bool(row.pid) for row in found if not row.last_sync}
 
 
 def parse_storages(data: object, asked: str) -> tuple[Storage, ...]:

@@ -63,8 +63,8 @@ class PausedReplication:
     """The undo for the jobs of one guest. It is saved before each change."""
 
     vmid: int
-    disks: dict[str, str]
-    """The lines of its volumes before the pause. They say to which slot an old volume belongs."""
+    settings: dict[str, str]
+    """Its configuration before the pause. That identifies it, and the slots of its old volumes."""
     nodes: tuple[str, ...] = ()
     """The ends of its jobs."""
     jobs: tuple[PausedJob, ...] = ()

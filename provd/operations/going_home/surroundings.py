@@ -18,6 +18,7 @@ from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.rescue.home import Owed, RemovedJob, RescuedGuest
 from provd.domain.rescue.replication import PausedJob
 from provd.domain.text.wording import duration
+from provd.operations import temporary_options
 from provd.operations.steps.context import Context
 from provd.preflight.going_home.look import Look
 from provd.preflight.going_home.plan import Trip
@@ -71,6 +72,7 @@ class Surroundings:
         failure = None
         try:
             await self._start_clients(record.owed.clients)
+            await temporary_options.undo(context.fleet, admin, self.vmid)
         except (ClusterFailed, SshFailed) as exc:
             failure = exc  # The guest itself still gets its replication and HA back.
         if record.owed.job is not None:
@@ -123,7 +125,7 @@ class Surroundings:
         for job in (job for job in look.view.jobs_of(self.vmid) if job.target == look.home.node):
             if job.disabled:
                 await services.replication.pause(context.host, look.configs[self.vmid], [job.id])
-                await services.replication.remove_jobs(self.vmid, also_to=job.target)
+                await services.replication.remove_jobs(self.vmid)
             else:
                 await context.report(Event.CLUSTER_REPLICATION, f"replicating {job}")
                 await replication.synchronize(services.admin, job)

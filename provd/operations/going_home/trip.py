@@ -11,9 +11,11 @@ from provd.cluster.leave.commands import STILL_RUNS
 from provd.cluster.leave.guests import SHUTDOWN_SECONDS, STOP_IT, GuestMigration, errors_in
 from provd.cluster.replace import remains
 from provd.domain.activity import Event
+from provd.domain.cluster.temporary_options import TemporaryOption
 from provd.domain.errors import ClusterFailed, DeadlinePassed, SshFailed
 from provd.domain.rescue.home import Owed, RescuedGuest, Spare
 from provd.domain.text.wording import duration
+from provd.operations import temporary_options
 from provd.operations.going_home.make_way import make_way, saved_look
 from provd.operations.going_home.record import planner_for
 from provd.operations.going_home.surroundings import Surroundings
@@ -127,6 +129,8 @@ class Homecoming:
         if trip.placement is None:
             return await self._refit(trip)
         await self._refit(Trip(guest=trip.guest, stored=stored, moves=trip.way.hops))
+        shares = [TemporaryOption(key, "shared", "1", None) for key in sorted(trip.way.shares)]
+        await temporary_options.record(self.context, self.vmid, shares)
         await GuestMigration(self.context.services.admin).move(
             self.context, trip.placement, trip.way.mapped, trip.way.shares
         )

@@ -20,6 +20,7 @@ from provd.domain.cluster.guest_progress import GuestProgress, GuestStage
 from provd.domain.cluster.guest_tasks import GuestAction, GuestOrder
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.text.untrusted_json import one_line
+from provd.operations import temporary_options
 from provd.operations.going_home.record import remember_home, restore_record
 from provd.operations.guest_tasks import ha, unfinished
 from provd.operations.guest_tasks.looks import Look, Looks, run_on_member
@@ -44,9 +45,11 @@ class GuestActions:
 
     async def bring(self) -> Look:
         """Afterwards the guest is on a member that has all its disks, and no job points at a dead node."""
+        await temporary_options.undo(self.context.fleet, self.context.services.admin, self.order.vmid)
         look = await self._bring()
         if jobs := look.view.jobs_of(self.order.vmid):
-            await self.context.services.replication.check_jobs(evolve(look.view, jobs=jobs))
+            with suppress(ClusterFailed):  # The background job repeats it. The guest must not stay down.
+                await self.context.services.replication.check_jobs(evolve(look.view, jobs=jobs))
         return look
 
     async def _bring(self) -> Look:

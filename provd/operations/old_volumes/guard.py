@@ -19,13 +19,16 @@ from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.rescue.replication import PausedJob, PausedReplication
 from provd.operations.old_volumes.volumes import GuestVolumes, host_of, run_on_node
+from provd.preflight.going_home.belongings import is_same_guest
 from provd.preflight.replacement.witnesses import ClusterView
 from provd.store import hosts, leftovers
 from provd.store.cluster import paused_replication, rescued
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 
-_HA_RECOVERS = ("started", "fence", "recovery")
+_FENCED = ("fence", "recovery")
+"""In these states, HA takes a service from its node, even if that node is back."""
+_MOVES = (*_FENCED, "migrate", "relocate")
 
 
 def unprotected(db: Db) -> dict[int, set[str]]:
@@ -61,19 +64,34 @@ class ReplicationGuard:
     async def check_jobs(self, view: ClusterView, *, to_online_nodes: bool = False) -> None:
         """Pause each job that may point at newer data, whoever has moved its guest."""
         jobs = [job for job in view.jobs or () if not job.removing]
-        suspects = [job for job in jobs if job.source not in view.online and _will_turn(view, job)]
-        asked = [job for job in jobs if to_online_nodes or job.target not in view.online]
-        for source in sorted({job.source for job in asked}.intersection(view.online)):
-            never_run = await self.admin.jobs_without_run(source)
-            suspects += [job for job in asked if job.id in never_run]
+        suspects, errors = {job.id for job in jobs if _will_turn(view, job)}, []
+        asked = {job.guest for job in jobs if to_online_nodes or job.target not in view.online}
+        for source in sorted({job.source for job in jobs if job.guest in asked}.intersection(view.online)):
+            try:
+                runs_now = await self.admin.jobs_without_run(source)
+            except ClusterFailed as exc:
+                errors.append(str(exc))
+                continue
+            for job in (job for job in jobs if job.guest in asked and job.id in runs_now):
+                if job.target not in view.online or not runs_now[job.id]:
+                    suspects.add(job.id)
         for vmid in sorted({job.guest for job in jobs}):
-            await self._adopt(view, vmid)
-            await self._pause_suspects(view, [job for job in suspects if job.guest == vmid])
-            if self._to_remove(view, vmid):
-                await self.remove_jobs(vmid)
+            own = [job for job in view.jobs_of(vmid) if job.id in suspects]
+            try:
+                await self._adopt(view, vmid)
+                if to_online_nodes or any(
+                    job.target not in view.online or _will_turn(view, job) for job in own
+                ):
+                    await self._pause_suspects(view, own)
+                if self._to_remove(view, vmid):
+                    await self.remove_jobs(vmid)
+            except (ClusterFailed, SshFailed) as exc:
+                errors.append(f"guest {vmid}: {exc}")
+        if errors:
+            raise ClusterFailed("; ".join(errors))
 
-    async def remove_jobs(self, vmid: int, *, also_to: str = "") -> None:
-        """Remove the paused jobs to offline nodes, because a migration also runs a disabled job.
+    async def remove_jobs(self, vmid: int) -> None:
+        """Remove the paused jobs of a guest that can migrate, because that also runs a disabled job.
 
         Only their entries go. All volumes and snapshots stay.
         """
@@ -85,9 +103,12 @@ class ReplicationGuard:
             # A guest whose restore fails goes back to its dead node, and needs its jobs there.
             if guest is None or guest.config.settings.get("lock") == "create":
                 return
-            run, paused = run_on_node(self.admin, guest.node), await self._follow(guest, view.jobs_of(vmid))
+            run, paused = (
+                run_on_node(self.admin, view.online[0]),
+                await self._follow(guest, view.jobs_of(vmid)),
+            )
             assert paused is not None
-            for job in self._to_remove(view, vmid, also_to):
+            for job in self._to_remove(view, vmid):
                 options = await commands.read_job_options(run, job.id)
                 [before] = (record for record in paused.jobs if record.id == job.id)
                 paused = paused.with_job(evolve(before, is_removed=True, options=options))
@@ -117,9 +138,16 @@ class ReplicationGuard:
         if vmid not in self.fleet.store.read(unprotected):
             return {}
         await self._adopt(await ClusterView.read(self.admin), vmid)
+        errors = await self._resume(vmid)
+        await self.remove_jobs(vmid)
+        return errors
+
+    async def _resume(self, vmid: int) -> dict[str, str]:
         async with self._locks[vmid]:
             view = await ClusterView.read(self.admin)
             guest, paused = await self._guest(view, vmid), self._paused(vmid)
+            if (state := _ha_state(view, vmid)) in _MOVES:
+                raise ClusterFailed(f"HA is moving guest {vmid} (state: {state})")
             if guest and (guest.node not in view.online or guest.config.settings.get("lock") == "create"):
                 return {}
             if guest and (lock := guest.config.settings.get("lock", "")) not in ("", "suspended"):
@@ -129,7 +157,7 @@ class ReplicationGuard:
                 admin=self.admin,
                 vmid=vmid,
                 guest=guest,
-                former_disks=paused.disks if paused else {},
+                former_settings=paused.settings if paused else {},
                 storages=await remains.read_storages(run_on_node(self.admin, view.online[0])),
             )
             if guest:
@@ -143,12 +171,18 @@ class ReplicationGuard:
 
     async def _resume_on_online_nodes(self, view: ClusterView, volumes: GuestVolumes) -> dict[str, str]:
         waiting = self.fleet.store.read(unprotected).get(volumes.vmid, set())
-        reasons, errors, protected = [], {}, []
-        for node in (node for node in view.online if node.lower() in waiting):
+        reasons, protected = [], []
+        errors: dict[str, str] = {}
+        # The guest's own node comes first: with its next migration, a job turns towards that node.
+        own_node = volumes.guest.node if volumes.guest else ""
+        for node in sorted(
+            (node for node in view.online if node.lower() in waiting), key=lambda node: node != own_node
+        ):
             try:
                 await volumes.protect(node)
                 protected.append(node.lower())
-                reasons.append(await self._put_back(view, volumes, node))
+                if own_node not in errors:
+                    reasons.append(await self._put_back(view, volumes, node))
             except (ClusterFailed, SshFailed, Conflict) as exc:
                 errors[node] = str(exc)
         await self.fleet.change(partial(_describe, volumes.vmid, [*reasons, *errors.values()], protected))
@@ -195,14 +229,16 @@ class ReplicationGuard:
         """Bring the record up to date with the guest's node and its jobs, and return it."""
         if (before := self._paused(guest.vmid)) is None:
             return None
-        if (paused := before.following(guest.node, existing)) != before:
+        is_other_guest = GuestConfig(before.settings, False).is_of(guest.config) is False
+        paused = evolve(before, jobs=()) if is_other_guest else before.following(guest.node, existing)
+        if paused != before:
             await self.fleet.change(partial(_save, paused))
         return paused
 
-    def _to_remove(self, view: ClusterView, vmid: int, also_to: str = "") -> list[ReplicationJob]:
-        paused, allowed = self._paused(vmid), set(view.online) - {also_to}
+    def _to_remove(self, view: ClusterView, vmid: int) -> list[ReplicationJob]:
+        paused = self._paused(vmid)
         jobs = (job for job in view.jobs_of(vmid) if paused and paused.job(job.id))
-        return [job for job in jobs if job.source in view.online and job.target not in allowed]
+        return [job for job in jobs if job.source in view.online or _ha_state(view, vmid) in _FENCED]
 
     def _paused(self, vmid: int) -> PausedReplication | None:
         return self.fleet.store.read(paused_replication.by_guest).get(vmid)
@@ -221,9 +257,13 @@ class ReplicationGuard:
 
 
 def _will_turn(view: ClusterView, job: ReplicationJob) -> bool:
-    """Whether HA is about to start a replica. A node that was fenced can be back seconds after that."""
-    service = view.service(job.guest)
-    return service is not None and service.state in _HA_RECOVERS
+    """Whether HA is about to start a replica."""
+    state = _ha_state(view, job.guest)
+    return state in _FENCED or (state == "started" and job.source not in view.online)
+
+
+def _ha_state(view: ClusterView, vmid: int) -> str:
+    return service.state if (service := view.service(vmid)) else ""
 
 
 def _listed_on(db: Db, vmid: int) -> list[Host]:
@@ -233,9 +273,12 @@ def _listed_on(db: Db, vmid: int) -> list[Host]:
 def _record_pause(host: Host, guest: StoredGuest, jobs: Sequence[ReplicationJob], change: Change) -> None:
     db, vmid = change.db, guest.vmid
     before = paused_replication.by_guest(db).get(vmid)
-    settings = rescue.settings if (rescue := rescued.of(db, host.id).get(vmid)) else guest.config.settings
-    disks = {volume.key: settings[volume.key] for volume in GuestConfig(settings, False).volumes()}
-    paused = before or PausedReplication(vmid=vmid, disks=disks)
+    current, rescue = guest.config.without(["cipassword"]), rescued.of(db, host.id).get(vmid)
+    if before is not None and GuestConfig(before.settings, False).is_of(current) is not False:
+        paused = before
+    else:
+        settings = rescue.settings if rescue and is_same_guest(rescue, guest) else dict(current.settings)
+        paused = PausedReplication(vmid=vmid, settings=settings)
     ends = {node for job in jobs for node in (job.source, job.target)}
     paused = evolve(paused, nodes=tuple(sorted(ends.union(paused.nodes))))
     for job in jobs:
@@ -276,7 +319,7 @@ def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> s
         text = (
             f"provd has paused the replication of guest {paused.vmid} ({jobs}), so that it overwrites no "
             "newer data. Each job comes back by itself when both of its nodes are online and the old "
-            "volumes are safe."
+            "volumes are safe, unless you dismiss this step."
         )
     else:
         text = f"{host.hostname} may have newer data of guest {paused.vmid}. provd looks when it is online."

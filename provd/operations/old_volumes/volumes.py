@@ -47,8 +47,8 @@ class GuestVolumes:
     vmid: int
     guest: StoredGuest | None
     """None if it was deleted. Otherwise its node is online."""
-    former_disks: Mapping[str, str]
-    """The lines of its volumes before its replication was paused."""
+    former_settings: Mapping[str, str]
+    """Its configuration before its replication was paused."""
     storages: Mapping[str, StorageDefinition]
 
     async def why_needed(self) -> str:
@@ -57,7 +57,7 @@ class GuestVolumes:
             return ""
         disks = [volume for volume in self._local_volumes if volume in guest.disks]
         present = set(await self._datasets(guest.node, {disk.storage for disk in disks}))
-        for storage in sorted({disk.storage for disk in disks} - self._pools):
+        for storage in sorted({disk.storage for disk in disks if without_base(disk.name) not in present}):
             present |= await remains.read_volumes(self._on(guest.node), storage)
         missing = [disk.name for disk in disks if present.isdisjoint([disk.name, without_base(disk.name)])]
         return f"{guest.node} lacks its disk {missing[0]}" if missing else ""
@@ -69,16 +69,22 @@ class GuestVolumes:
         datasets, unique = await self._compare(node, recorded)
         residents = await remains.read_guests(self._on(node), node)
         used = {without_base(volume.name) for guest in residents for volume in guest.config.all_volumes()}
-        found = [name for name in sorted(unique - used) if datasets[name].replication_snapshots]
+        copies = [name for name in sorted(datasets.keys() - used) if datasets[name].replication_snapshots]
+        found = [] if unique.isdisjoint(copies) else copies  # The disks of one moment belong together.
         if host is None:
             if found:
                 raise ClusterFailed(f"{node} has the old volume {found[0]}: register that node in provd")
             return
+        unchanged = (datasets.keys() - unique - {*found}) & self._replicated
+        kept_moments = {
+            spare.guest.at
+            for name, spare in recorded.items()
+            if name in unique or dated(name, spare.guest.at) in datasets
+        }
         replicas = [
             spare
             for name, spare in recorded.items()
-            if name in (datasets.keys() - unique) & self._replicated
-            and dated(name, spare.guest.at) not in datasets
+            if name in unchanged and spare.guest.at not in kept_moments
         ]
         if found or replicas:
             await self.fleet.change(partial(self._record, host, found, replicas))
@@ -92,7 +98,7 @@ class GuestVolumes:
     async def why_no_job(self, target: str) -> str:
         """Return why no job may replicate the guest to this online node. Empty: one may."""
         assert self.guest is not None
-        volumes = [volume for volume in self._local_volumes if volume.replicate]
+        volumes = [volume for volume in self._local_volumes if without_base(volume.name) in self._replicated]
         if not volumes:
             return "it has no disk that can be replicated"
         for volume in volumes:
@@ -124,11 +130,13 @@ class GuestVolumes:
     def _local_volumes(self) -> list[Volume]:
         local = {name for name, storage in self.storages.items() if not storage.is_shared}
         volumes = self.guest.config.all_volumes() if self.guest else ()
-        return [volume for volume in volumes if volume.storage in local and ":iso/" not in volume.name]
+        return [volume for volume in volumes if volume.storage in local and not volume.is_cdrom]
 
     @property
     def _replicated(self) -> set[str]:
-        return {without_base(volume.name) for volume in self._local_volumes if volume.replicate}
+        """The volumes that a job copies. It leaves out a cloud-init drive, and those of other guests."""
+        names = (without_base(volume.name) for volume in self._local_volumes if volume.replicate)
+        return {name for name in names if f"-{self.vmid}-" in name}
 
     def _on(self, node: str) -> Run:
         return run_on_node(self.admin, node)
@@ -148,7 +156,7 @@ class GuestVolumes:
         self, node: str, recorded: Collection[str] = ()
     ) -> tuple[dict[str, Dataset], set[str]]:
         """Return the guest's datasets on this node, and the names of those with data that the guest lacks."""
-        former = (volume.name for volume in GuestConfig(self.former_disks, False).volumes())
+        former = (volume.name for volume in GuestConfig(self.former_settings, False).volumes())
         storages = {name.partition(":")[0] for name in (*recorded, *former, *self._replicated)}
         guids = await self._own_snapshots()
         datasets = await self._datasets(node, storages)
@@ -169,7 +177,7 @@ class GuestVolumes:
             rescued.forget_volume(change.db, host.id, spare.volume.name)
         known = {without_base(spare.volume.name) for spare in rescued.old_volumes(change.db, host.id)}
         current = self.guest.config.without(["cipassword"]).settings if self.guest else {}
-        settings, volumes = {**current, **self.former_disks}, []
+        settings, volumes = dict(self.former_settings or current), []
         slots = {without_base(volume.name): volume for volume in GuestConfig(settings, False).volumes()}
         for name in (name for name in found if name not in known):
             if name in slots:

@@ -3,6 +3,7 @@
 from datetime import timedelta
 from functools import partial
 
+import trio
 from attrs import define, field
 
 from provd.domain.duties import Duty, Record
@@ -10,10 +11,12 @@ from provd.domain.health import Contact
 from provd.operations.old_volumes.guard import ReplicationGuard, unprotected
 from provd.preflight.replacement.witnesses import ClusterView
 from provd.store import operations
-from provd.store.cluster import node_readings
+from provd.store.cluster import node_readings, paused_replication
 from provd.store.database import Store
 from provd.store.duties.excuses import cluster_excuse, member_excuse
 from provd.store.duties.roster import Assignment
+
+COPY_SECONDS = 20.0
 
 _ON_THE_CLUSTER = partial(
     Duty,
@@ -47,8 +50,10 @@ class OldVolumeWatch:
     _checked_with: frozenset[str] | None = field(init=False, default=None)
     """The same for the last look that succeeded."""
     _has_jobs: bool = field(init=False, default=False)
-    _visited: dict[str, frozenset[str]] = field(init=False, factory=dict)
-    """For each guest, the nodes that were online at the last attempt."""
+    _copied: frozenset[tuple[str, int]] = field(init=False, default=frozenset())
+    """The removed jobs that the newest backup of provd has."""
+    _visited: dict[str, tuple[frozenset[str], object]] = field(init=False, factory=dict)
+    """For each guest, the online nodes and its paused jobs at the last attempt."""
 
     @property
     def assignments(self) -> list[Assignment]:
@@ -72,7 +77,9 @@ class OldVolumeWatch:
     def _are_jobs_due(self, _subject: str, _record: Record) -> bool:
         online = self._nodes(Contact.ONLINE)
         is_whole = self._nodes(Contact.ONLINE, Contact.UNLISTED) == self._nodes(*Contact)
-        return online != self._tried_with or (self._has_jobs and not is_whole)
+        paused = self.guard.admin.paused_replication
+        is_any_only_disabled = any(not job.is_removed for record in paused.values() for job in record.jobs)
+        return online != self._tried_with or (self._has_jobs and (is_any_only_disabled or not is_whole))
 
     async def _check_jobs(self, _subject: str) -> None:
         """A node can have returned before provd has seen that its guests were taken."""
@@ -85,10 +92,14 @@ class OldVolumeWatch:
             await self.guard.fleet.authority.require()
             await self.guard.check_jobs(view, to_online_nodes=online != self._checked_with)
         self._checked_with = online
+        if (removed := self._store.read(paused_replication.replicas)) - self._copied:
+            with trio.move_on_after(COPY_SECONDS):  # Only provd's database knows of these jobs now.
+                await self.guard.fleet.authority.save_copy()
+        self._copied = removed
 
     def _guests(self) -> list[str]:
         guests = list(map(str, self._store.read_cached(unprotected))) if self.guard.admin.key else []
-        self._visited = {guest: nodes for guest, nodes in self._visited.items() if guest in guests}
+        self._visited = {guest: seen for guest, seen in self._visited.items() if guest in guests}
         return guests
 
     def _excuse(self, guest: str) -> str:
@@ -101,9 +112,12 @@ class OldVolumeWatch:
         return "its volumes are on nodes that are not online" if is_offline else ""
 
     def _is_due(self, guest: str, _record: Record) -> bool:
-        return self._visited.get(guest) != self._nodes(Contact.ONLINE)
+        return self._visited.get(guest) != self._situation(guest)
+
+    def _situation(self, guest: str) -> tuple[frozenset[str], object]:
+        return self._nodes(Contact.ONLINE), self.guard.admin.paused_replication.get(int(guest))
 
     async def _protect(self, guest: str) -> str:
-        self._visited[guest] = self._nodes(Contact.ONLINE)
+        self._visited[guest] = self._situation(guest)
         await self.guard.fleet.authority.require()
         return "; ".join((await self.guard.resume(int(guest))).values())

@@ -41,5 +41,6 @@ def _needs_home(found: GuestFate, view: ClusterView) -> bool:
     if Place.UNREACHABLE in places:
         return False
     if Place.PRESENT in places:  # Replication can leave a disk out.
-        return Place.DATA_DISK in places and any(one.is_active for one in view.jobs_of(guest.vmid))
+        is_replicated = guest.vmid in view.paused or any(job.is_active for job in view.jobs_of(guest.vmid))
+        return Place.DATA_DISK in places and is_replicated
     return Place.DATA_DISK in places or (bool(guest.ha_state) and not (found.backup or found.replica))

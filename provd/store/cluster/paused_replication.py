@@ -5,13 +5,24 @@ import json
 from attrs import asdict
 
 from provd.domain.rescue.replication import PausedReplication
+from provd.store import leftovers
 from provd.store.database import Db
 from provd.store.machines.hardware import PARSER
 
 
 def by_guest(db: Db) -> dict[int, PausedReplication]:
-    rows = db.execute("SELECT * FROM paused_replication ORDER BY vmid")
+    """Return the records that a host lists as unfinished. The owner has dismissed the others."""
+    listed = {vmid for _, vmid in leftovers.guests_set_aside(db)}
+    rows = (
+        row for row in db.execute("SELECT * FROM paused_replication ORDER BY vmid") if row["vmid"] in listed
+    )
     return {row["vmid"]: PARSER.structure(json.loads(row["record"]), PausedReplication) for row in rows}
+
+
+def replicas(db: Db) -> frozenset[tuple[str, int]]:
+    """Return the target of each removed job in lower case, with its guest."""
+    jobs = ((job, vmid) for vmid, paused in by_guest(db).items() for job in paused.jobs)
+    return frozenset((job.target.lower(), vmid) for job, vmid in jobs if job.is_removed)
 
 
 def put(db: Db, paused: PausedReplication) -> None:

@@ -209,7 +209,7 @@ async def test_a_node_that_returns_before_ha_acts_keeps_its_jobs_and_replicas(tm
         await lab.world.power_on_member(lab.machine)
         await lab.until_nothing_is_left()
         after = lab.world.cluster.read()
-        assert (after.replication, after.volumes.keys()) == (state.replication, state.volumes.keys())
+        assert (lab.targets, after.volumes.keys()) == ({"pve1": False, "pve2": True}, state.volumes.keys())
 
 
 @pytest.mark.simulated
@@ -269,3 +269,56 @@ async def test_after_a_failed_restore_the_jobs_come_back_with_the_node(tmp_path)
         await lab.world.power_on_member(lab.machine)
         await lab.until_nothing_is_left()
         assert (lab.data, lab.targets) == ("newest", {"pve1": True, "pve2": True})
+
+
+@pytest.mark.simulated
+async def test_a_node_that_reboots_while_ha_fences_it_keeps_its_data_despite_a_failback(tmp_path):
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        await lab.die()
+        await lab.until_targets(pve1=False, pve2=False)
+        with lab.world.cluster.edit() as state:
+            state.ha_resources[0].state, state.guests[0].status = "fence", "stopped"
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_targets()
+        await trio.sleep(45)  # HA waits for the lock of the node.
+        lab.take_over("pve2")
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.clear()
+        lab.migrate("pve3")
+        await lab.until_targets(pve1=True, pve2=True)
+        await lab.use_old()
+
+
+async def test_an_idle_disk_is_kept_with_the_others_and_a_cloud_init_drive_stops_no_job(tmp_path):
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.guests[0].config |= {
+                "scsi1": "tank:vm-100-disk-1",
+                "ide2": "tank:vm-100-cloudinit,media=cdrom",
+            }
+        lab.run_jobs()
+        await lab.die()
+        lab.take_over("pve2")
+        await lab.until_targets(pve1=True)
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_targets(pve1=True, pve3=True)
+        kept = [name[: len(DISK)] for (name,) in lab.world.rows("SELECT name FROM spare_volumes")]
+        assert kept == [DISK, "tank:vm-100-disk-1"]
+
+
+async def test_a_new_guest_with_the_same_id_gets_neither_the_job_nor_the_old_volume(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        lab.take_over("pve2")
+        await lab.until_targets(pve1=True)
+        with lab.world.cluster.edit() as state:
+            state.guests[0].config["smbios1"] = "uuid=11111111-0000-4000-8000-000000000000"
+            state.replication.clear()
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_nothing_is_left()
+        assert lab.targets == {}
+        lab.migrate("pve3")
+        await lab.provd("host volumes pve3 --use-old 100 -y --wait", status=1)
+        assert lab.data == "after the rescue"

@@ -14,6 +14,7 @@ from provd.domain.activity import Event, Level
 from provd.domain.cluster.sit_out import SitOut, Sitter, backups_that_stay
 from provd.domain.errors import CannotInstall, ClusterFailed, SshFailed
 from provd.domain.hosts import OperationId
+from provd.operations import temporary_options
 from provd.operations.guest_tasks.looks import run_on_member
 from provd.operations.steps.context import Context
 from provd.operations.steps.stalls import reporting_stall
@@ -76,6 +77,7 @@ async def _back_up(context: Context, sitter: Sitter) -> None:
     if runs:
         await context.report(Event.GUEST_STAYS, f"guest {sitter.label} shuts down until its node is back")
     await commands.shut_down(context.run, sitter)
+    await temporary_options.undo(context.fleet, context.services.admin, sitter.vmid)
     guest = await _as_checked(context, sitter)
     if not sitter.erased:
         return
@@ -89,8 +91,10 @@ async def _back_up(context: Context, sitter: Sitter) -> None:
     await _save(context, evolve(sitter, backup=""))
     await context.report(Event.OPERATION_WAITS, f"backing up guest {sitter.label} to {plan.storage}")
     attempt = sha256(f"{context.run_name} {last_start}".encode()).hexdigest()[:16]
+    await temporary_options.record(context, guest.vmid, commands.options_for(guest, sitter.erased))
     async with reporting_stall(context, context.ask, BACKUP_PROBE, f"the backup of guest {sitter.label}"):
         volume = await commands.back_up(context.run, guest, sitter.erased, plan.storage, attempt)
+    await temporary_options.undo(context.fleet, context.services.admin, guest.vmid)
     await context.report(Event.OPERATION_WAITS, f"verifying {volume} on {plan.reader}")
     await commands.require_complete(_reader(context), guest, sitter.erased, volume)
     await commands.read_through(_reader(context), volume)
@@ -180,6 +184,8 @@ async def _start_again(context: Context) -> str | None:
     if note := backups_that_stay(guests[vmid] for vmid in sorted(back - failed.keys())):
         await context.report(Event.CLUSTER_UNDO, note)
     await context.fleet.change(lambda it: sitters.remove(it.db, context.host_id, back - failed.keys()))
+    for vmid in sorted(guests.keys() - failed.keys()):
+        await temporary_options.undo(context.fleet, context.services.admin, vmid)
     return "; ".join(f"guest {vmid} did not start: {why}" for vmid, why in failed.items())
 
 
