@@ -97,6 +97,8 @@ async def build(directory: Path, home: Homelab) -> AsyncIterator[Site]:
             world.nursery.start_soon(_serve_qnetd, cluster, port)
         with cluster.edit() as state:
             site.writes += furnish(state, home, int(true_time()))
+        if "ceph" in home.storages:
+            (cluster.pve / "ceph.conf").touch()
         backup_jobs.write(cluster.pve, jobs_of(home))
         macs = {name: one.mac for name, one in site.machines.items()}
         macs["guest"] = next((one.mac for one in state.guests if one.name == "provd"), "")
@@ -143,7 +145,7 @@ def _machine(world: World, home: Homelab, number: int, node: str) -> Machine:
 
 def _node(world: World, home: Homelab, name: str) -> Machine:
     machine = _machine(world, home, 11 + home.nodes.index(name), name)
-    make_existing_member(machine, name, root_password=world.password)
+    make_existing_member(machine, name, root_password=world.password, filesystem=home.system)
     write_network(machine, machine.ip, home.vlan)
     (machine.root / "etc/resolv.conf").write_text(f"search home.arpa\nnameserver {ADDRESSES['names']}\n")
     if home.other_ssh_port:

@@ -15,10 +15,14 @@ ADDRESSES = {
     "voter": "127.77.1.62",
 }
 _DEVICES = {"usb0": "host=1a86:7523", "hostpci0": "0000:01:00.0"}
+_SECOND_JOB_LAG = 300
 _EXPORT = "/srv/share"
 _STORAGES = {
     "local": ("dir", "images,rootdir,backup", {}),
     "local-lvm": ("lvmthin", "images,rootdir", {}),
+    "local-zfs": ("zfspool", "images,rootdir", {}),
+    "local-btrfs": ("btrfs", "images,rootdir", {"path": "/var/lib/pve/local-btrfs"}),
+    "ceph": ("rbd", "images,rootdir", {"pool": "guests"}),
     "tank": ("zfspool", "images,rootdir", {}),
     "fast": ("lvmthin", "images,rootdir", {}),
     "dump": ("dir", "backup", {"path": "/tank/dump"}),
@@ -30,7 +34,13 @@ _STORAGES = {
 
 def storage(name: str) -> Storage:
     kind, content, options = _STORAGES[name]
-    return Storage(storage=name, type=kind, content=content, shared="server" in options, options={**options})
+    return Storage(
+        storage=name,
+        type=kind,
+        content=content,
+        shared="server" in options or kind == "rbd",
+        options={**options},
+    )
 
 
 def furnish(state: ClusterState, home: Homelab, now: int) -> list[float]:
@@ -40,15 +50,23 @@ def furnish(state: ClusterState, home: Homelab, now: int) -> list[float]:
         one.nodes = [] if (nodes := home.storages[one.storage]) == home.nodes else list(nodes)
         if keeper := home.guest(SERVED.get(one.storage, "")):
             one.kept_in = f"{keeper.vmid} {keeper.disks[-1].key}"
+    for name, node in home.full:
+        contents.storage_of(state, name).free[node] = 1 << 20
+    if home.has_umlauts:  # The API sends each byte as one character.
+        contents.storage_of(state, "nas").options["export"] = "/Öffentlich".encode().decode("latin-1")
+    state.ceph_nodes = list(home.storages.get("ceph", ()))
     guests = {one: _add_guest(state, one) for one in home.guests}
     ages = {0, *(one.replica_age for one in guests), *(it.age for one in guests for it in one.backups)}
+    ages |= {guest.replica_age + _SECOND_JOB_LAG for guest in guests if guest.second_replica}
     for age in sorted(ages, reverse=True):
         data.work(state, now - age)
         for drawn, guest in guests.items():
             for backup in (one for one in drawn.backups if one.age == age):
                 _back_up(state, guest, backup, now - age)
             if drawn.replica and drawn.replica_age == age:
-                _replicate(state, guest, drawn, now - age)
+                _replicate(state, guest, drawn, drawn.replica, now - age)
+            if drawn.second_replica and drawn.replica_age + _SECOND_JOB_LAG == age:
+                _replicate(state, guest, drawn, drawn.second_replica, now - age)
     return sorted(now - age for age in ages)
 
 
@@ -67,6 +85,8 @@ def jobs_of(home: Homelab) -> backup_jobs.Jobs:
 def _add_guest(state: ClusterState, drawn: generator.Guest) -> Guest:
     address = ADDRESSES.get(drawn.name, f"127.77.1.{drawn.vmid}")
     guest = server(drawn.vmid, drawn.name, drawn.node, address, **{drawn.disks[0].key: ""})
+    if drawn.is_template:
+        guest.template, guest.config["template"] = True, "1"
     for disk in drawn.disks:
         guest.config[disk.key] = _add_disk(state, guest, disk)
     if drawn.device:
@@ -91,6 +111,8 @@ def _add_disk(state: ClusterState, guest: Guest, disk: generator.Disk) -> str:
     if disk.place.startswith("/"):
         return f"{disk.place}/{guest.name}-{disk.key},{mount}"
     volid = contents.free_name(state, guest.node, contents.storage_of(state, disk.place), guest, 1)
+    if guest.template:
+        volid = volid.replace("vm-1", "base-1").replace("subvol-", "basevol-")
     contents.put(state, guest.node, volid, "", 1 << 30)
     if disk.key.startswith("unused"):
         return volid
@@ -107,8 +129,9 @@ def _back_up(state: ClusterState, guest: Guest, backup: generator.Backup, at: in
     contents.realize(state)
 
 
-def _replicate(state: ClusterState, guest: Guest, drawn: generator.Guest, at: int) -> None:
-    job = ReplicationJob(id=f"{guest.vmid}-0", guest=guest.vmid, source=guest.node, target=drawn.replica)
+def _replicate(state: ClusterState, guest: Guest, drawn: generator.Guest, target: str, at: int) -> None:
+    number = int(target != drawn.replica)
+    job = ReplicationJob(id=f"{guest.vmid}-{number}", guest=guest.vmid, source=guest.node, target=target)
     job.disable = drawn.replica_age > DAY
     state.replication.append(job)
     transfers.replicate(state, guest, job, at)

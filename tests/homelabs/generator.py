@@ -44,6 +44,9 @@ class Guest:
     """The node that has it."""
     replica_age: int = 0
     """If it is older than a day, its job is disabled."""
+    second_replica: str = ""
+    """The node that has an older one."""
+    is_template: bool = False
     ha: str = ""
     """HA may start it `anywhere`, or is `restricted` to the node with its replica."""
 
@@ -67,6 +70,12 @@ class Homelab:
     prepares: bool = False
     """The owner takes the next steps of the forecast beforehand."""
     prefers_stick: bool = False
+    system: str = "ext4"
+    """The file system of all nodes."""
+    full: tuple[tuple[str, str], ...] = ()
+    """Storages, each with a node on which it has almost no room."""
+    has_umlauts: bool = False
+    """In the name of the NAS's share."""
 
     def guest(self, name: str) -> Guest | None:
         return next((one for one in self.guests if one.name == name), None)
@@ -113,6 +122,39 @@ def draw(seed: int) -> Homelab:
     names += [f"app{n}" for n in range(dice.randint(2, 4))]
     vmids = dice.sample(range(100, 130), len(names))
     return evolve(home, guests=tuple(_guest(dice, home, *one) for one in zip(vmids, names, strict=True)))
+
+
+def draw_for_life(seed: int) -> Homelab:
+    """Return `draw(seed)` with more replicas and more kinds of storage, and with provd outside."""
+    dice, home = _Dice(f"more {seed}"), draw(seed)
+    system = dice.choice(["ext4", "zfs", "zfs", "btrfs"])
+    own = {"ext4": "local-lvm", "zfs": "local-zfs", "btrfs": "local-btrfs"}[system]
+    storages = {own if name == "local-lvm" else name: nodes for name, nodes in home.storages.items()}
+    if home.nodes[2:] and dice.chance(0.25):
+        storages["ceph"] = home.nodes
+    home = evolve(home, system=system, storages=storages, provd="outside", has_umlauts=dice.chance(0.3))
+    return evolve(
+        home,
+        guests=tuple(_varied(dice, home, guest, own) for guest in home.guests if guest.name != "provd"),
+        full=tuple((name, node) for name, nodes in storages.items() for node in nodes if dice.chance(0.07)),
+    )
+
+
+def _varied(dice: _Dice, home: Homelab, guest: Guest, system_storage: str) -> Guest:
+    pools = [name for name in ("tank", "local-zfs") if {guest.node} < set(home.storages.get(name, ()))]
+    places = {"local-lvm": "ceph" if "ceph" in home.storages and dice.chance(0.6) else system_storage}
+    if pools and not guest.replica and dice.chance(0.45):
+        places = dict.fromkeys(("local-lvm", *home.storages), pool := dice.choice(pools))
+        replica = dice.choice([node for node in home.storages[pool] if node != guest.node])
+        guest = evolve(guest, replica=replica, replica_age=dice.randint(60, 900))
+    disks = tuple(evolve(disk, place=places.get(disk.place, disk.place)) for disk in guest.disks)
+    others = [node for node in home.storages[disks[0].place] if node not in (guest.node, guest.replica)]
+    return evolve(
+        guest,
+        disks=disks,
+        second_replica=dice.choice(others) if guest.replica and others and dice.chance(0.6) else "",
+        is_template=not guest.runs and dice.chance(0.5),
+    )
 
 
 def _storages(dice: _Dice, nodes: tuple[str, ...], victim: str) -> dict[str, tuple[str, ...]]:

@@ -10,13 +10,15 @@ from deploy.lab.machine.programs import install_programs
 from deploy.lab.machine.root_directory import build_root
 
 
-def make_existing_member(machine: Machine, hostname: str, *, root_password: str = "secret") -> None:
+def make_existing_member(
+    machine: Machine, hostname: str, *, root_password: str = "secret", filesystem: str = "ext4"
+) -> None:
     """Write the system of an existing member to the disk of a machine that is off.
 
     The cluster lists it as offline until the machine runs.
     """
     assert machine.hardware is not None
-    order = check_document(_answer(machine, hostname), machine.release, machine.hardware)
+    order = check_document(_answer(machine, hostname, filesystem), machine.release, machine.hardware)
     build_root(machine.root, order, leaked=(), first_boot=None, release=machine.release)
     Cluster.open(machine.cluster_dir).add_member(
         hostname, machine.ip, root_password=root_password, online=False, root=machine.root
@@ -29,9 +31,10 @@ def make_existing_member(machine: Machine, hostname: str, *, root_password: str 
     machine.write_boot_loader(order)
 
 
-def _answer(machine: Machine, hostname: str) -> dict[str, object]:
+def _answer(machine: Machine, hostname: str, filesystem: str) -> dict[str, object]:
     """The settings of its installation."""
     assert machine.hardware is not None
+    layout = {filesystem: {"raid": "raid0"}} if filesystem in ("zfs", "btrfs") else {}
     return {
         "global": {
             "country": "us",
@@ -42,5 +45,5 @@ def _answer(machine: Machine, hostname: str) -> dict[str, object]:
             "root-password": "an-old-password",
         },
         "network": {"source": "from-dhcp"},
-        "disk-setup": {"filesystem": "ext4", "disk-list": [machine.hardware.disks[0].name]},
+        "disk-setup": {"filesystem": filesystem, **layout, "disk-list": [machine.hardware.disks[0].name]},
     }
