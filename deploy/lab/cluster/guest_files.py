@@ -52,8 +52,10 @@ def follow(state: ClusterState, nodes: Path) -> None:
             break
         else:  # A restore puts the file aside, perhaps before any change has recorded its move.
             for node in state.nodes:
-                if node != guest.node and (nodes / f"{path_of(guest, node)}.restoring").exists():
-                    ha.move_guest(state, guest.vmid, node)
+                if (nodes / f"{path_of(guest, node)}.restoring").exists():
+                    if node != guest.node:
+                        ha.move_guest(state, guest.vmid, node)
+                    guest.status = "stopped"
 
 
 def _parse(guest: Guest, text: str) -> None:

@@ -18,6 +18,7 @@ from provd.operations.guest_tasks.restore import left_volumes
 from provd.operations.steps.context import ASK_SECONDS, Context
 from provd.operations.steps.step import Step, Undo
 from provd.preflight.replacement.witnesses import each
+from provd.store import leftovers
 from provd.store.cluster import guest_tasks
 
 UNDO_SECONDS = 10.0
@@ -114,6 +115,6 @@ async def _undo(context: Context) -> None:
         await settle_all(context)
 
 
-SETTLE_RESCUE = Step(name="settle_rescue", title="Clean up after an interrupted rescue", do=_repair)
+SETTLE_RESCUE = Step(name=leftovers.SETTLE_RESCUE, title="Clean up after an interrupted rescue", do=_repair)
 
 UNDO = Undo(_undo, seconds=60.0)

@@ -19,7 +19,7 @@ async def reporting_stall(
 ) -> AsyncIterator[None]:
     """Warn once if the transfer in this block stalls. It goes on, because its storage may come back."""
 
-    async def watch() -> None:
+    async def report() -> None:
         await wait_until_stalled(run, probe)
         message = (
             f"provd has seen no progress of {title} for {duration(STALLED_SECONDS)}, and keeps waiting. "
@@ -31,7 +31,7 @@ async def reporting_stall(
 
     failure = None
     async with trio.open_nursery() as nursery:
-        nursery.start_soon(watch)
+        nursery.start_soon(report)
         try:
             yield
         except ProvdError as exc:  # The nursery would wrap it in a group.

@@ -7,7 +7,7 @@ from datetime import datetime
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.guest_tasks import Finding, GuestOrders, GuestTask
 from provd.domain.hosts import HostId, OperationId
-from provd.store import operations
+from provd.store import leftovers, operations
 from provd.store.database import Db, moment, timestamp
 from provd.store.machines.hardware import PARSER, to_json
 
@@ -55,12 +55,14 @@ def remove(db: Db, host_id: HostId, vmid: int) -> bool:
 def drop_settled(db: Db, guests: Iterable[Guest], seen_at: datetime) -> None:
     """Remove those that run or were deleted. `guests` are all that the cluster had at `seen_at`.
 
-    A restore takes a guest out of the cluster for a moment, so hosts with an operation are left alone.
+    A restore takes a guest out of the cluster for a moment, so hosts with an operation are left alone. That
+    restore can outlast its operation.
     """
-    waiting = {one.vmid for one in guests if one.status != "running"}
+    statuses = {guest.vmid: guest.status for guest in guests}
     rows = db.execute("SELECT host_id, vmid FROM guest_tasks WHERE checked_at < ?", (timestamp(seen_at),))
     for host_id, vmid in rows.fetchall():
-        if vmid not in waiting and operations.active_on(db, host_id) is None:
+        is_deleted = vmid not in statuses and leftovers.SETTLE_RESCUE not in leftovers.steps(db, host_id)
+        if (is_deleted or statuses.get(vmid) == "running") and operations.active_on(db, host_id) is None:
             remove(db, host_id, vmid)
 
 
