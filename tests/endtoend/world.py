@@ -571,12 +571,13 @@ async def open_world(
             simulation.observers[cluster.directory] = world.judge
         try:
             yield world
-            if simulation and (violations := await world.verdict()):
+            is_judged = simulation and cluster.directory in simulation.observers
+            if is_judged and (violations := await world.verdict()):
                 raise AssertionError("\n".join(violations))
         finally:
             if simulation:
                 simulation.note_waits()
-                del simulation.observers[cluster.directory]
+                simulation.observers.pop(cluster.directory, None)
                 print(*world.judge.verdict(), sep="\n")
             for machine in world.machines:
                 machine.power_off()
