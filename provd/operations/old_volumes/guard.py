@@ -51,6 +51,8 @@ class ReplicationGuard:
     fleet: Fleet
     admin: ClusterAdmin
     _locks: defaultdict[int, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
+    _resumed: set[tuple[str, str, str]] = Factory(set)
+    """The ID, source and target of each job that is back. It has no run yet, but its target is protected."""
 
     async def pause(self, host: Host, guest: StoredGuest, job_ids: Collection[str]) -> None:
         """Disable these jobs of the guest, and list that as an unfinished step of the host."""
@@ -65,6 +67,7 @@ class ReplicationGuard:
         """Pause each job that may point at newer data, whoever has moved its guest."""
         jobs = [job for job in view.jobs or () if not job.removing]
         suspects, errors = {job.id for job in jobs if _will_turn(view, job)}, []
+        self._resumed.difference_update([ends for ends in self._resumed if ends[2] not in view.online])
         asked = {job.guest for job in jobs if to_online_nodes or job.target not in view.online}
         for source in sorted({job.source for job in jobs if job.guest in asked}.intersection(view.online)):
             try:
@@ -73,7 +76,8 @@ class ReplicationGuard:
                 errors.append(str(exc))
                 continue
             for job in (job for job in jobs if job.guest in asked and job.id in runs_now):
-                if job.target not in view.online or not runs_now[job.id]:
+                is_new = runs_now[job.id] or (job.id, job.source, job.target) in self._resumed
+                if job.target not in view.online or not is_new:
                     suspects.add(job.id)
         for vmid in sorted({job.guest for job in jobs}):
             own = [job for job in view.jobs_of(vmid) if job.id in suspects]
@@ -175,6 +179,8 @@ class ReplicationGuard:
         errors: dict[str, str] = {}
         # The guest's own node comes first: with its next migration, a job turns towards that node.
         own_node = volumes.guest.node if volumes.guest else ""
+        if (paused := self._paused(volumes.vmid)) and paused.jobs:
+            waiting.add(own_node.lower())
         for node in sorted(
             (node for node in view.online if node.lower() in waiting), key=lambda node: node != own_node
         ):
@@ -201,6 +207,7 @@ class ReplicationGuard:
             command = commands.enable_job_command(job.id) if existing else commands.create_job_command(job)
             await remains.output_of(run_on_node(self.admin, guest.node), command)
             await self._note(target, f"the replication job {job.id} to {target} is back")
+        self._resumed.add((job.id, guest.node, target))
         await self.fleet.change(partial(_save, paused.without_job(job.id)))
         return ""
 
@@ -208,7 +215,8 @@ class ReplicationGuard:
         """The jobs are of one guest. The unfinished step goes to an offline host, if they have one."""
         paused = self._paused(jobs[0].guest) if jobs else None
         jobs = [job for job in jobs if not (job.disabled and paused and paused.job(job.id))]
-        ends = [node for job in jobs for node in (job.target, job.source)]
+        ends = [job.source for job in jobs if _will_turn(view, job)]
+        ends += [node for job in jobs for node in (job.target, job.source)]
         for node in sorted(ends, key=lambda node: node in view.online):
             if host := self.fleet.store.read(partial(host_of, node=node)):
                 if guest := await self._guest(view, jobs[0].guest):
@@ -319,7 +327,7 @@ def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> s
         text = (
             f"provd has paused the replication of guest {paused.vmid} ({jobs}), so that it overwrites no "
             "newer data. Each job comes back by itself when both of its nodes are online and the old "
-            "volumes are safe, unless you dismiss this step."
+            "volumes are safe."
         )
     else:
         text = f"{host.hostname} may have newer data of guest {paused.vmid}. provd looks when it is online."

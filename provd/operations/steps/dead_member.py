@@ -175,7 +175,8 @@ def _put_back(context: Context, former: FormerHost, change: Change) -> None:
     if (pinned := snapshots.pinned(db, host_id)) is not None:
         snapshots.set_facts(db, pinned.id, evolve(pinned.facts, cards=former.cards))
     for step in leftovers.steps(db, host_id) - set(former.leftovers):
-        leftovers.resolve(db, host_id, step)
+        if not leftovers.is_set_aside(step):  # The background job has added it meanwhile.
+            leftovers.resolve(db, host_id, step)
     message = f"{context.node} has its former machine ({former.mac}), disks and power drivers again"
     change.note(context.activity(Event.CLUSTER_UNDO, message))
 

@@ -5,17 +5,13 @@ import json
 from attrs import asdict
 
 from provd.domain.rescue.replication import PausedReplication
-from provd.store import leftovers
 from provd.store.database import Db
 from provd.store.machines.hardware import PARSER
 
 
 def by_guest(db: Db) -> dict[int, PausedReplication]:
-    """Return the records that a host lists as unfinished. The owner has dismissed the others."""
-    listed = {vmid for _, vmid in leftovers.guests_set_aside(db)}
-    rows = (
-        row for row in db.execute("SELECT * FROM paused_replication ORDER BY vmid") if row["vmid"] in listed
-    )
+    """Return all records. Whoever dismisses the unfinished step gives up a copy, but not the jobs."""
+    rows = db.execute("SELECT * FROM paused_replication ORDER BY vmid")
     return {row["vmid"]: PARSER.structure(json.loads(row["record"]), PausedReplication) for row in rows}
 
 

@@ -272,15 +272,19 @@ async def test_after_a_failed_restore_the_jobs_come_back_with_the_node(tmp_path)
 
 
 @pytest.mark.simulated
-async def test_a_node_that_reboots_while_ha_fences_it_keeps_its_data_despite_a_failback(tmp_path):
+@pytest.mark.parametrize("has_provd", [False, True])
+async def test_a_node_that_reboots_while_ha_fences_it_keeps_its_data_despite_a_failback(tmp_path, has_provd):
     async with replicated(tmp_path) as lab:
         with lab.world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         await lab.die()
-        await lab.until_targets(pve1=False, pve2=False)
+        if not has_provd:
+            await lab.until_targets(pve1=False, pve2=False)
         with lab.world.cluster.edit() as state:
             state.ha_resources[0].state, state.guests[0].status = "fence", "stopped"
         await lab.world.power_on_member(lab.machine)
+        if has_provd:
+            await lab.world.restart_killed()
         await lab.until_targets()
         await trio.sleep(45)  # HA waits for the lock of the node.
         lab.take_over("pve2")
@@ -322,3 +326,13 @@ async def test_a_new_guest_with_the_same_id_gets_neither_the_job_nor_the_old_vol
         lab.migrate("pve3")
         await lab.provd("host volumes pve3 --use-old 100 -y --wait", status=1)
         assert lab.data == "after the rescue"
+
+
+async def test_a_job_comes_back_although_the_owner_has_dismissed_its_step(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        await lab.rescue()
+        await lab.provd("host unfinished pve3 --dismiss replication_100")
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_targets(pve1=True, pve3=True)
+        lab.run_jobs()
