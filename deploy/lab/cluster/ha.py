@@ -102,6 +102,8 @@ def move_guest(state: ClusterState, vmid: int, target: str, *, migrated_at: floa
             state.left_running += [vmid] * state.is_powered(guest.node)
             if guest.node in state.faults.cut_off:
                 guest.status = "stopped"  # Its process stays behind.
+            elif not state.is_powered(guest.node) and guest.config.get("lock") == "create":
+                guest.status = "stopped"
     for job in state.replication:
         if job.guest == vmid:
             job.has_state = job.has_state and (migrated_at is not None or job.source == target)

@@ -86,8 +86,8 @@ async def read_job_options(run: Run, job: str) -> tuple[Line, ...]:
 
 
 def remove_job_command(job: str) -> str:
-    """Return the command that removes only the job's entry. Without `--force`, its replica would go too."""
-    return shell('pvesr delete "$1" --force 1', job)
+    """Return the command that removes only the job's entry, at once. Its replica stays."""
+    return shell('pvesr delete "$@"', job, "--force", "1")
 
 
 def enable_job_command(job: str) -> str:
