@@ -31,7 +31,7 @@ def make_existing_member(
     machine.write_boot_loader(order)
 
 
-def _answer(machine: Machine, hostname: str, filesystem: str) -> dict[str, object]:
+def _answer(machine: Machine, hostname: str, filesystem: str = "ext4") -> dict[str, object]:
     """The settings of its installation."""
     assert machine.hardware is not None
     layout = {filesystem: {"raid": "raid0"}} if filesystem in ("zfs", "btrfs") else {}
