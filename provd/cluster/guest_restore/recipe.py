@@ -44,6 +44,8 @@ class Allocation:
     """Its former size does not tell how much space its files need."""
     is_guessed: bool = False
     """It had no limit."""
+    most_data: int | None = None
+    """On thin storage, the bytes that all volumes of the backup can take together, if that is known."""
 
 
 @frozen(kw_only=True)
@@ -64,7 +66,9 @@ class Recipe:
         return [volume for volume in self.allocations if volume.is_temporary]
 
     def needs(self, storage: str) -> int:
-        return sum(volume.needs for volume in self.allocations if volume.storage == storage)
+        volumes = [volume for volume in self.allocations if volume.storage == storage]
+        limits = [volume.most_data for volume in volumes if volume.most_data]
+        return min([sum(volume.needs for volume in volumes), *limits])
 
 
 def for_container(
@@ -73,6 +77,7 @@ def for_container(
     storages: Mapping[str, str],
     *,
     defined: Mapping[str, StorageDefinition] = MappingProxyType({}),
+    free: Mapping[str, int] = MappingProxyType({}),
     spare_on: Mapping[str, str] = MappingProxyType({}),
     enlarged: Mapping[str, int] = MappingProxyType({}),
 ) -> Recipe:
@@ -93,7 +98,10 @@ def for_container(
             new = Allocation(key=saved.key, storage=place, needs=0, size=_EMPTY_BYTES, path=saved.path)
         else:
             storage = defined.get(place, StorageDefinition(storage=place))
-            new = _mount_point(guest, backup, saved, storage, is_temporary=saved in spare)
+            new = _mount_point(guest, backup, saved, storage, restored=storages)
+        if new.is_guessed and new.may_grow and new.most_data and saved.is_held:
+            # Any volume can have all the data. A size beyond the free space would only cost metadata.
+            new = evolve(new, size=max(new.size, min(new.most_data, free.get(place, new.most_data))))
         if size := enlarged.get(saved.key):
             new = evolve(new, size=size, needs=size)
         allocations.append(new)
@@ -113,25 +121,37 @@ def for_container(
 
 
 def _mount_point(
-    guest: StoredGuest, backup: Backup, saved: SavedVolume, storage: StorageDefinition, *, is_temporary: bool
+    guest: StoredGuest,
+    backup: Backup,
+    saved: SavedVolume,
+    storage: StorageDefinition,
+    *,
+    restored: Collection[str],
 ) -> Allocation:
+    is_temporary, is_thin = saved.slot not in restored, storage.type in sizes.THIN_TYPES
     today = next((disk for disk in guest.disks if disk.key == saved.slot and disk.storage), None)
     volume = today or Volume(saved.slot, "", saved.size, shared=False)
     expected, most = sizes.expected_size(volume, backup, storage), sizes.most_data(backup)
     if is_temporary and not volume.size:
         expected = max(expected, sizes.image_for(backup.size))
+    needs = (
+        max(expected, sizes.planned_space(volume, backup, storage, restored))
+        if is_thin and most
+        else expected
+    )
     has_limit = bool(volume.size) or not sizes.stays_subvolume(volume, storage)
     # Its backup can also be from another type of storage.
     was_image = volume.size and volume.storage == saved.storage and not sizes.is_subvolume(volume)
     return Allocation(
         key=saved.key,
         storage=storage.storage,
-        needs=expected if most is None or storage.type == "lvm" else min(expected, most),
+        needs=needs if most is None or storage.type == "lvm" else min(needs, most),
         is_temporary=is_temporary,
         size=expected if has_limit else 0,
         path=saved.path,
         may_grow=has_limit and not was_image,
         is_guessed=not volume.size,
+        most_data=most if is_thin else None,
     )
 
 

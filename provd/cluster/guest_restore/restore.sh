@@ -164,12 +164,15 @@ fill() {
     text="$(merged)" && put_rules_back && replace_conf "$text"
 }
 
-# Tells provd whether another recipe may succeed. The last cause only has a meaning for single_disks.sh.
+# Tells provd whether another recipe may succeed. `incompatible`: the Perl modules do not suit single_disks.sh.
 report_causes() {
-    full='no space left on device|disk quota exceeded|out of space|insufficient free space'
+    full='no space left on device|disk quota exceeded|out of space|(insufficient|not enough) free space'
+    full="$full|failed \\(-(28|122)\\)"  # vma prints only the numbers of ENOSPC and EDQUOT.
+    changed="Can't locate |Undefined subroutine|BEGIN failed|Too (few|many) arguments for"
+    changed="$changed|Not an? [A-Z]+ reference|Can't use .* as an? [A-Z]+ ref"
     grep -iE "$full" "$work/log" | sed -n 's/^/cause full /; 1p; $p' | cut -c -1000
     ! grep -q '^provd has stopped it' "$work/log" || echo "cause stopped"
-    grep -qx 'provd writes the disks' "$work/log" || echo "cause unprepared"
+    grep -qx 'provd writes the disks' "$work/log" || ! grep -qE "$changed" "$work/log" || echo "cause incompatible"
 }
 
 # The lists have spaces between their entries. The command of Proxmox VE follows them.

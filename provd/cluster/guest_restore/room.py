@@ -113,7 +113,9 @@ class Fitting:
         for volume in sorted(full, key=lambda volume: volume.size):
             wanted = volume.size * (4 if volume.is_guessed else 2)
             more = min(wanted - volume.size, left.get(volume.storage, 0)) // MIB * MIB
-            if more > volume.size // 20:
+            if volume.most_data and volume.size < volume.most_data <= self.free.get(volume.storage, 0):
+                sizes[volume.key] = wanted  # The whole backup fits, whatever the sizes are.
+            elif more > volume.size // 20:
                 sizes[volume.key] = volume.size + more
                 left[volume.storage] -= more
         return sizes
@@ -124,6 +126,7 @@ class Fitting:
             self.backup,
             self.storages,
             defined=self.defined,
+            free=self.free,
             spare_on=places,
             enlarged=self.enlarged,
         )

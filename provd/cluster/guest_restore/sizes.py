@@ -5,6 +5,7 @@ fit uncompressed into an ext4 image.
 """
 
 import re
+from collections.abc import Collection
 
 from provd.cluster.replace.remains import StorageDefinition
 from provd.cluster.status.guest_config import Volume
@@ -12,6 +13,8 @@ from provd.domain.cluster.fates import Backup
 
 MIB = 1 << 20
 SMALLEST_GUESS = 4 << 30
+THIN_TYPES = ("lvmthin", "rbd", "zfspool", "btrfs", "dir", "nfs")
+"""On these storages, the volume of a container only takes the space of its data."""
 _ONLY_IMAGES = ("lvm", "lvmthin", "rbd")
 
 
@@ -35,7 +38,7 @@ def most_data(backup: Backup) -> int | None:
 
 
 def expected_size(volume: Volume, backup: Backup | None, storage: StorageDefinition) -> int:
-    """Return the bytes to plan with, which are never 0. If they turn out too few, the restore adds more."""
+    """Return the least bytes to begin with, which are never 0. If they are too few, the restore adds more."""
     saved, data = (backup.volumes, backup.size) if backup else ((), 0)
     others = [other.size for other in saved if other.is_held and other.slot != volume.key]
     if backup is not None and volume.key not in backup.holds:
@@ -47,3 +50,21 @@ def expected_size(volume: Volume, backup: Backup | None, storage: StorageDefinit
     if is_subvolume(volume) and not stays_subvolume(volume, storage) and not others:
         return max(size, image_for(data))
     return size
+
+
+def planned_space(
+    volume: Volume, backup: Backup | None, storage: StorageDefinition, restored: Collection[str]
+) -> int:
+    """Return the bytes that a volume counts for on its storage, if the keys in `restored` are restored.
+
+    Nothing tells how volumes without a limit share their data, so it counts once, for the first mount point.
+    If one of them is not restored, that one may have nearly all of it.
+    """
+    expected = expected_size(volume, backup, storage)
+    if backup is None or volume.size:
+        return expected
+    held = [saved for saved in backup.volumes if saved.is_held]
+    unlimited = {saved.slot for saved in held if not saved.size}
+    if volume.key != min(unlimited, default="") or not unlimited.issubset(restored):
+        return expected
+    return max(expected, image_for(backup.size - sum(saved.size for saved in held)))

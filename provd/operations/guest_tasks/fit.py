@@ -27,6 +27,10 @@ class RestoreFailed(ClusterFailed):
         self.causes = frozenset(re.findall(r"(?m)^cause (\S+)", output))
         self.paths: list[str] = re.findall(r"(?m)^cause full tar: \.(/.*?): ", output)
 
+    @property
+    def lacked_room(self) -> bool:
+        return bool(self.causes & {"full", "stopped"})
+
     def with_advice(self, advice: str) -> ClusterFailed:
         return ClusterFailed(f"{str(self).rstrip('.')}. {advice.rstrip('.')}")
 
@@ -59,11 +63,16 @@ async def _restore_machine(fitting: Fitting, attempt: Attempt) -> str:
     try:
         return await attempt(first)
     except RestoreFailed as failure:
-        if first == single_disks and "unprepared" in failure.causes:
-            return await attempt(fitting.ordinary())
-        if single_disks is not None and first != single_disks and failure.causes & {"full", "stopped"}:
-            return await attempt(single_disks)
-        raise
+        if first == single_disks and "incompatible" in failure.causes:
+            second = fitting.ordinary()
+        elif single_disks is not None and first != single_disks and failure.lacked_room:
+            second = single_disks
+        else:
+            raise
+        try:
+            return await attempt(second)
+        except RestoreFailed as second_failure:
+            raise second_failure.with_advice(f"At the first attempt, {failure}") from second_failure
 
 
 async def _restore_container(
@@ -73,13 +82,14 @@ async def _restore_container(
     try:
         return await attempt(recipe)
     except RestoreFailed as failure:
-        if (missing := fitting.missing_room()) and missing.is_known:
-            raise failure.with_advice(str(missing)) from failure
-        if "full" not in failure.causes or enlargements == MOST_ENLARGEMENTS:
+        if not failure.lacked_room:
             raise
         fitting = await with_free_space(fitting, witnesses, [fitting.node])
-        if not (sizes := fitting.larger_sizes(recipe, failure.paths)):
+        # After a stop, the storage is full, so a larger volume would only fill it again.
+        may_grow = "stopped" not in failure.causes and enlargements < MOST_ENLARGEMENTS
+        if not (sizes := fitting.larger_sizes(recipe, failure.paths) if may_grow else {}):
             advice = "Its files need more space. Make room, or choose another storage, and repeat the restore"
-            raise failure.with_advice(advice) from failure
+            missing = fitting.missing_room()
+            raise failure.with_advice(str(missing) if missing and missing.is_known else advice) from failure
     larger = evolve(fitting, enlarged={**fitting.enlarged, **sizes})
     return await _restore_container(larger, attempt, witnesses, enlargements + 1)

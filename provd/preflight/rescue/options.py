@@ -5,7 +5,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from attrs import evolve, frozen
 
 from provd.cluster.guest_restore.room import Fitting
-from provd.cluster.guest_restore.sizes import expected_size
+from provd.cluster.guest_restore.sizes import planned_space
 from provd.cluster.guest_restore.slots import is_cloud_init
 from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.status.guest_config import Volume
@@ -98,7 +98,7 @@ def _option(
         copy=copy,
         losses=tuple(Loss(key, ", and ".join(each), key not in ejected) for key, each in reasons.items()),
         needs_consent=bool(unaccepted),
-        volumes=[_new_volume(facts, one, it, choice, node) for it in restored],
+        volumes=[_new_volume(facts, one, copy, it, choice, node) for it in restored],
         drawbacks=(sum(it.key in unaccepted for it in data), max(age, 0), len(unaccepted), len(reasons)),
     )
 
@@ -115,7 +115,9 @@ def _lost_data(facts: RescueFacts, one: Stranded, copy: Copy, node: str) -> Iter
         yield from (Loss(key, "an earlier attempt has left it behind") for key in one.task.came_without)
 
 
-def _new_volume(facts: RescueFacts, one: Stranded, disk: Volume, choice: GuestChoice, node: str) -> NewVolume:
+def _new_volume(
+    facts: RescueFacts, one: Stranded, copy: Copy, disk: Volume, choice: GuestChoice, node: str
+) -> NewVolume:
     """A confirmation names each storage, so its guests fit in whatever order they are placed."""
 
     def is_thin(name: str) -> bool:
@@ -128,7 +130,9 @@ def _new_volume(facts: RescueFacts, one: Stranded, disk: Volume, choice: GuestCh
     names = [chosen] if (chosen := choice.storages.get(disk.key)) else _storages(facts, one, disk, node)
     sizes = dict.fromkeys(names, disk.size)
     if one.guest.kind == "lxc":
-        sizes = {name: expected_size(disk, one.guest.backup, facts.storages[name]) for name in names}
+        sizes = {
+            name: planned_space(disk, one.guest.backup, facts.storages[name], copy.restored) for name in names
+        }
     return NewVolume(disk.key, sizes, thin=list(filter(is_thin, names)))
 
 

@@ -117,8 +117,8 @@ async def test_a_failed_write_leaves_the_guest_as_it_was(node, archive, program,
     await assert_fails(node, words, archive)
 
 
-@pytest.mark.parametrize("broken", ["usr/lib/PVE/QemuServer.pm", "run/an archive", "run/status"])
-async def test_proxmox_restores_it_if_modules_sizes_or_free_space_cannot_be_read(node, broken):
+@pytest.mark.parametrize("broken", ["usr/lib/PVE/QemuServer.pm", "run/status"])
+async def test_proxmox_restores_it_if_modules_or_free_space_cannot_be_read(node, broken):
     node.put(broken, "")
     await assert_fails(node, "qm has run")
 
@@ -136,3 +136,43 @@ async def test_no_second_attempt_follows_a_failed_clean_up(node):
     node.program("pvesm", f'[ "$1" != free ] || exit 1\n{PVESM}')
     with pytest.raises(ClusterFailed, match="`pvesm free ssd:vm-101-disk-0` on pve3"):
         await restore_lost(node)
+
+
+@pytest.mark.parametrize(
+    "error",
+    ["blk_pwrite to  failed (-28)", "blk_pwrite to  failed (-122)", "not enough free space (1024 < 4096)"],
+)
+async def test_the_words_of_vma_and_lvm_for_a_full_storage_are_understood(node, error):
+    node.put("run/status", "")
+    node.program("qm", f"echo '{error}'; exit 1")
+    assert await restore_lost(node) == []
+
+
+def change_module(node, code):
+    module = "usr/lib/PVE/QemuServer.pm"
+    node.put(module, f"{node.read(module)}{code};\n1;\n")
+
+
+@pytest.mark.parametrize("function", ["QemuConfig::lock_config", "Storage::PBSPlugin::run_raw_client_cmd"])
+async def test_a_timeout_does_not_start_the_restore_that_lacks_room(node, function):
+    change_module(node, f'*PVE::{function} = sub {{ die "got timeout\\n" }}')
+    await assert_fails(node, "got timeout$", SERVER)
+
+
+async def test_an_unreadable_archive_does_not_start_the_restore_that_lacks_room(node):
+    node.put("run/an archive", "")
+    await assert_fails(node, "has no data of scsi0$")
+
+
+@pytest.mark.parametrize(
+    ("code", "error"),
+    [
+        ("delete $PVE::Storage::{archive_info}", "Undefined subroutine"),
+        ("delete $PVE::QemuConfig::{lock_config}", "locate object method"),
+        ("use v5.36; *PVE::Storage::path = sub ($volume) { }", "Too many arguments"),
+        ("*PVE::Storage::archive_info = sub { [] }", "Not a HASH"),
+    ],
+)
+async def test_proxmox_restores_it_after_its_interface_has_changed(node, code, error):
+    change_module(node, code)
+    await assert_fails(node, f"qm has run.*{error}")

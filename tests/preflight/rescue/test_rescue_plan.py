@@ -7,6 +7,7 @@ from datetime import timedelta
 import pytest
 from attrs import evolve
 
+from cluster.guest_restore.test_recipe import opened
 from preflight.test_checks import SURVEY, cluster
 from provd.cluster.replace.backups import ListedBackup
 from provd.cluster.replace.offers import Offers
@@ -388,3 +389,12 @@ def test_an_ha_guest_goes_to_the_next_node_of_its_rule(rules, disk, memory, targ
     found = facts(guest(100, disk, backup=9, ha_state="started"), memory=(64, memory))
     offers = evolve(found.offers, members=evolve(found.offers.members, services={100: rules}))
     assert rows(evolve(found, offers=offers))[100].target == target
+
+
+@pytest.mark.parametrize(("free", "target"), [(400, "pve1"), (300, "")])
+def test_the_data_of_volumes_without_a_limit_counts_once(free, target):
+    config = "rootfs: tank:subvol-100-disk-0,size=0T\nmp0: tank:subvol-100-disk-1,mp=/a,backup=1,size=0T"
+    container = guest(100, *config.splitlines())
+    backup = evolve(opened(config, volume="nas:backup/ct/100/a")[1], size=302 << 30, at=NOW)
+    container = evolve(container, found=fate_of(evolve(container.guest, backup=backup), NOW))
+    assert rows(facts(container, lvm=free))[100].target == target
