@@ -1,13 +1,21 @@
 """provd finds each backup of a guest, and takes none of another guest. pve3 is dead."""
 
+import re
+import shlex
+from unittest.mock import Mock
+
 import pytest
 from attrs import evolve
+from click.testing import CliRunner
 
 from preflight.test_checks import cluster
 from preflight.test_fates import NOW, PVESH, SAVED, VM, lab  # noqa: F401
+from provd.cli.members import guests as guests_cli
 from provd.cluster.status.guest_config import GuestConfig
+from provd.domain.cluster.guest_tasks import GuestAction, GuestOrder, finding_of
 from provd.domain.cluster.servers import Role, Servers, Service
 from provd.preflight.replacement import backup_search
+from provd.preflight.replacement.guests import FateReader
 
 FOREIGN = SAVED.replace("aaaa", "bbbb")
 UID, OTHER_UID = (f"meta: ctime=1,rtime={(NOW - 10 * 3600) * 1000},uid={letter * 20}\n" for letter in "ab")
@@ -107,3 +115,72 @@ async def test_a_vm_with_a_new_uid_keeps_only_its_earlier_backups(site):
 def test_the_first_uid_keeps_the_marks_of_the_owner_valid():
     with_uid = GuestConfig.parse(f"meta: uid={'a' * 20}\t{CARD}")
     assert with_uid.identity == GuestConfig.parse(CARD).identity
+
+
+@pytest.mark.parametrize(("status", "unsearched"), [(0, []), (32, ["saves"])])
+async def test_an_old_backup_does_not_hide_an_unmounted_disk(site, status, unsearched):
+    add_directory(site)
+    site.view = evolve(site.view, cluster=cluster(3))
+    site.has("local-lvm")
+    old = site.backup(900, SAVED)
+    site.put("etc/fstab", "UUID=1 /mnt/data ext4 nofail 0 2\n")
+    site.nodes["pve3"].program("mountpoint", f"exit {status}")
+    found = await site.fate(VM)
+    assert (found.backup.volume, found.guest.unsearched) == (old, unsearched)
+
+
+async def test_a_rescue_names_the_unmounted_disk_of_a_survivor(site):
+    add_directory(site, nodes="pve2")
+    site.backup(900, SAVED)
+    site.put("etc/fstab", "UUID=1 /mnt/data ext4 nofail 0 2\n")
+    site.nodes["pve2"].program("mountpoint", "exit 32")
+    await site.fate(VM)
+    assert (await look_again(site, is_rescue=True)).guest.unsearched == ["saves of pve2"]
+
+
+async def look_again(site, backup="", *, is_rescue=False):
+    [guest], reader = await FateReader.open(site.run, site.view, "pve3", [100])
+    return await evolve(reader, is_rescue=is_rescue).fate(guest, backup)
+
+
+async def with_new_uid(site, saved_card=CARD):
+    """Return the only backup of a container, which has another uid, and the container's fate."""
+    container = "hostname: web\nrootfs: local-lvm:vm-100-disk-0\n"
+    site.has("local-lvm")
+    backup = site.backup(20, container + OTHER_UID + saved_card, "lxc")
+    return backup, await site.fate(container + UID + CARD, kind="lxc")
+
+
+async def test_the_advised_command_chooses_a_backup_with_another_uid(site, monkeypatch):
+    site.view = evolve(site.view, cluster=cluster(3))
+    backup, found = await with_new_uid(site)
+    [words] = re.findall(r"`provd host guests (.*?)`", found.message)
+    task = {"vmid": 100, "name": "web", "message": found.message, "backup": None}
+    client = Mock(**{"host.return_value": {"id": 1, "operation_id": None}})
+    client.post.return_value = {
+        "guests": [task | {"came_without": [], "replica_lacks": [], "backup_lacks": []}]
+    }
+    monkeypatch.setattr(guests_cli, "finish", Mock())
+    result = CliRunner().invoke(guests_cli.guests, [*shlex.split(words), "-y"], obj=client)
+    assert result.exit_code == 0, result.output
+    [sent] = client.post.call_args.args[1]["guests"]
+    order = GuestOrder(**sent | {"action": GuestAction(sent["action"])})
+    assert finding_of(found).accepts(order.action, order.backup)
+    assert not finding_of(found).accepts(order.action)
+    assert (await look_again(site, order.backup)).backup.volume == backup
+
+    site.has("local-lvm", "vm-100-disk-0")
+    assert not finding_of(await look_again(site)).accepts(order.action, order.backup)
+
+
+async def test_a_rescue_can_choose_a_backup_with_another_uid(site):
+    backup, found = await with_new_uid(site)
+    assert f"`provd host rescue pve3 --backup 100={backup}`" in found.message
+    assert not finding_of(found).accepts(GuestAction.RESTORE, backup)
+    assert (await look_again(site, backup, is_rescue=True)).guest.backup.volume == backup
+
+
+async def test_the_backup_of_another_guest_cannot_be_chosen(site):
+    backup, found = await with_new_uid(site, OTHER_CARD)
+    assert "--backup" not in found.message
+    assert (await look_again(site, backup)).guest.backup is None

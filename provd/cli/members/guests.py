@@ -6,6 +6,7 @@ import click
 
 from provd.cli.client import Client, Json
 from provd.cli.errors import Failed, WrongUse
+from provd.cli.members.rescue import by_guest
 from provd.cli.operations import finish
 from provd.cli.output import confirm, host_argument, output_option, print_json, wait_option, yes_option
 from provd.domain.forecast.words import ask_forecast
@@ -25,6 +26,14 @@ _FLAGS = {"start": "--start", "replica": "--from-replica", "restore": "--restore
     metavar="VMID",
     help="Restore its newest suitable backup.",
 )
+@click.option(
+    "--backup",
+    "backups",
+    multiple=True,
+    metavar="VMID=VOLUME",
+    callback=by_guest,
+    help="Restore it from this backup.",
+)
 @click.option("--from-replica", type=int, multiple=True, metavar="VMID", help="Start it from its replica.")
 @click.option("--dismiss", type=int, multiple=True, metavar="VMID", help="Take it off the list for good.")
 @click.option("--accept-missing", is_flag=True, help="Start guests whose replica or backup lacks volumes.")
@@ -38,6 +47,7 @@ def guests(
     host: str,
     start: tuple[int, ...],
     restore: tuple[int, ...],
+    backups: dict[int, str],
     from_replica: tuple[int, ...],
     dismiss: tuple[int, ...],
     accept_missing: bool,
@@ -50,6 +60,7 @@ def guests(
 
     Without options, it lists them. Each option with a VMID can be repeated.
     """
+    restore = tuple(dict.fromkeys((*restore, *backups)))
     if set(restore) & set(from_replica) or set(dismiss) & {*start, *restore, *from_replica}:
         raise WrongUse("Choose one action for each guest")
     found = client.host(host)
@@ -65,6 +76,11 @@ def guests(
     tasks = {one["vmid"]: one for one in listed["guests"]}
     if unlisted := sorted({*restore, *from_replica} - tasks.keys()):
         raise Failed(f"Guest {unlisted[0]} is not on the list of {found['hostname']}")
+    for vmid, backup in backups.items():
+        if backup != tasks[vmid]["backup"]:
+            # The daemon finds out what it lacks, and then does not start the guest.
+            message = f"{tasks[vmid]['message']} You have chosen {backup}."
+            tasks[vmid] = tasks[vmid] | {"backup": backup, "backup_lacks": [], "message": message}
     # The daemon accepts the start of an unlisted guest if that runs already.
     orders = [
         _order(tasks[vmid], action, vmid in start, accept_missing)

@@ -28,7 +28,7 @@ from provd.domain.text.wording import counted
 _COLOURS = {"comes": "green", "needs_consent": "yellow", "cannot_come": "red"}
 
 
-def _by_guest(_context: click.Context, option: click.Parameter, pairs: tuple[str, ...]) -> dict[int, str]:
+def by_guest(_context: click.Context, option: click.Parameter, pairs: tuple[str, ...]) -> dict[int, str]:
     found = {int(it[1]): it[2] for pair in pairs if (it := re.fullmatch(r"([0-9]{1,9})=(.+)", pair))}
     if len(found) < len(pairs):
         raise click.BadParameter(f"name each guest once, as {option.metavar}")
@@ -43,7 +43,7 @@ def _by_guest(_context: click.Context, option: click.Parameter, pairs: tuple[str
     "targets",
     multiple=True,
     metavar="VMID=NODE",
-    callback=_by_guest,
+    callback=by_guest,
     help="The node that takes this guest. Default: provd chooses.",
 )
 @click.option(
@@ -51,7 +51,7 @@ def _by_guest(_context: click.Context, option: click.Parameter, pairs: tuple[str
     "backups",
     multiple=True,
     metavar="VMID=VOLUME",
-    callback=_by_guest,
+    callback=by_guest,
     help="Restore this backup. --verbose lists them. Default: the guest's best source.",
 )
 @click.option(

@@ -161,6 +161,8 @@ class GuestRemains:
     """An order names it, so it counts even if a replica is newer."""
     passed_over: Sequence[str] = ()
     """Backups with its ID that are newer or did not open, each with the reason."""
+    backup_advice: str = ""
+    """How the owner can choose one of them that only differs in its uid, as a sentence."""
     has_unread_backup: bool = False
     """One of them did not open, so it may still be fit."""
     shares_id_on: Sequence[str] = ()
@@ -406,6 +408,7 @@ def _doubts(guest: GuestRemains, fate: Fate) -> Iterator[str]:
     yield from in_older_backups(guest.older)
     if guest.passed_over:
         yield f"provd does not use {'; '.join(guest.passed_over)}."
+        yield guest.backup_advice
     if guest.unsearched:
         yield f"provd could not look for a copy on {', '.join(guest.unsearched)}."
         yield from _way_to_copies(guest)

@@ -71,8 +71,14 @@ class Finding:
     is_start_blocked: bool = False
     """It has its disks, and `message` says what the owner has to do before a start."""
 
-    def accepts(self, action: GuestAction) -> bool:
-        """Whether an order may ask for it. The owner can have cleared the way for a start since this look."""
+    def accepts(self, action: GuestAction, backup: str = "") -> bool:
+        """Whether an order may ask for it. The owner can have cleared the way for a start since this look.
+
+        A `backup` that the order names is checked when the restore begins.
+        """
+        lacks_disks = self.fate in (Fate.BACKUP, Fate.REPLICA, Fate.UNKNOWN, Fate.LOST)
+        if action is GuestAction.RESTORE and backup and self.is_node_online and lacks_disks:
+            return True
         return action in self.actions or (action is GuestAction.START and self.is_start_blocked)
 
 

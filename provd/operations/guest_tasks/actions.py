@@ -190,7 +190,10 @@ class GuestActions:
     async def _restore_here(self, look: Look) -> Look:
         guest, backup = look.found.guest, look.found.backup
         if backup is None or not guest.is_node_online:
-            raise ClusterFailed(f"provd does not restore it. {look.found.message}")
+            scope = f" provd has only looked for the backup {one_line(self.order.backup)}."
+            raise ClusterFailed(
+                f"provd does not restore it. {look.found.message}{scope if self.order.backup else ''}"
+            )
         require_planned_age(self.context, guest.vmid, backup)
         parts = restoration(guest)
         await ha.disable(self.context, self._service(look))
@@ -404,7 +407,8 @@ class GuestActions:
         if keys := ", ".join(key for key in lacks if key not in self.order.without):
             refusal = f"provd does not start it without the data of {keys} unless you accept that"
             again = f". The plan of `provd host rescue {self.context.host.hostname}` now offers that"
-            raise ClusterFailed(refusal + again if self.order.target else refusal)
+            start = f"provd host guests {self.context.host.hostname} --start {self.order.vmid}"
+            raise ClusterFailed(refusal + (again if self.order.target else f": `{start} --accept-missing`"))
 
     async def _pause_replication(self, look: Look) -> None:
         if jobs := [job.id for job in look.view.jobs_of(self.order.vmid)]:

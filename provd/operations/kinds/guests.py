@@ -53,7 +53,7 @@ def _start(
 def _require_offered(host: Host, order: GuestOrder, finding: Finding | None) -> None:
     if finding is None:
         raise Conflict(f"guest {order.vmid} is not on the list of {host.hostname}")
-    if not finding.accepts(order.action):
+    if not finding.accepts(order.action, order.backup):
         rescue = "" if finding.is_node_online else f" Use `provd host rescue {finding.node.lower()}`."
         raise Conflict(f"“{order.action}” is not possible for guest {order.vmid}. {finding.message}{rescue}")
 

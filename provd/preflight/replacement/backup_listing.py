@@ -37,13 +37,19 @@ async def list_backups(
         for node in inquiry.view.online
         if node != guest.node and one.is_on(node) and not inquiry.has_died(one.storage, node)
     ]
-    listed, unsearched = await _search(inquiry, guest, own + others if inquiry.is_rescue else own)
+    places = own + others if inquiry.is_rescue else own
+    listed, unsearched = await _search(inquiry, guest, places)
+    for reader in dict.fromkeys(node or guest.node for _, node in places):
+        names = {
+            storage.storage: _place_name(guest, storage, node)
+            for storage, node in places
+            if (node or guest.node) == reader
+        }
+        searched = [inquiry.storages[storage] for storage, name in names.items() if name not in unsearched]
+        unsearched += [names[storage] for storage in await _unmounted(inquiry, reader, searched)]
     if not listed and not inquiry.is_rescue and inquiry.node not in inquiry.view.online:
         # Such a storage is often configured for all nodes, and exists only on one.
         listed, _ = await _search(inquiry, guest, others)
-    if not listed:
-        searched = [storage for storage, _ in own if storage.storage not in unsearched]
-        unsearched += await _unmounted(inquiry, guest.node, searched)
     return sorted(listed, key=lambda one: one.at, reverse=True), unsearched
 
 
@@ -65,7 +71,7 @@ async def is_local(inquiry: Inquiry, guest: StoredGuest, storage: StorageDefinit
 
 
 async def _unmounted(inquiry: Inquiry, node: str, storages: Sequence[StorageDefinition]) -> list[str]:
-    """Return the storages that only look empty, because the node has not mounted their disk or share."""
+    """Return the storages whose disk or share the node has not mounted."""
     paths = {
         storage.storage: storage.path
         for storage in storages
@@ -90,10 +96,14 @@ async def _search(
     listed, unsearched = [], []
     for (storage, node), answer in zip(places, await each(read, places), strict=True):
         if isinstance(answer, NoAnswer):
-            unsearched.append(storage.storage + ("" if node in ("", guest.node) else f" of {node}"))
+            unsearched.append(_place_name(guest, storage, node))
         else:
             listed += [evolve(it, node=node) for it in answer]
     return listed, unsearched
+
+
+def _place_name(guest: StoredGuest, storage: StorageDefinition, node: str) -> str:
+    return storage.storage + ("" if node in ("", guest.node) else f" of {node}")
 
 
 def _may_have_backups(inquiry: Inquiry, guest: StoredGuest, storage: StorageDefinition) -> bool:

@@ -1,6 +1,7 @@
 """Finds the newest backup that is fit for a guest of a dead member."""
 
 import re
+import shlex
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from functools import partial
@@ -67,6 +68,8 @@ class _Search:
     """Each with the reason."""
     unread: list[backups.ListedBackup] = Factory(list)
     """Those among them that may still be fit."""
+    choosable: list[backups.ListedBackup] = Factory(list)
+    """Those among them that only differ in their uid."""
     _fit_count: int = 0
     _misses: Counter[tuple[str, str, int]] = Factory(Counter)
 
@@ -97,9 +100,11 @@ class _Search:
             return None
         inquiry.opened[listed] = content
         backup = backup_of(self.guest, listed, content)
-        if reason := backups.why_unfit(
-            evolve(content, holds=backup.holds), self.guest, is_chosen=self.is_chosen
-        ):
+        content = evolve(content, holds=backup.holds)
+        if reason := backups.why_unfit(content, self.guest, is_chosen=self.is_chosen):
+            has_system = self.guest.has_system_in(content.holds)
+            if has_system and not backups.why_unfit(content, self.guest, is_chosen=True):
+                self.choosable.append(listed)
             self._pass_over(listed, reason, UNFIT_READ)
             return None
         return backup
@@ -131,8 +136,11 @@ async def with_backup(inquiry: Inquiry, guest: StoredGuest, found: GuestRemains,
         found = evolve(found, backup=backup, older=older, restore_obstacle=obstacle)
     opened = (row for row in passed_over if row in inquiry.opened)
     foreign = {row.storage for row in opened if backups.is_foreign(inquiry.opened[row], guest)}
+    copies = [copy for copy in (found.backup, found.replica) if copy is not None]
+    newer = [row for row in search.choosable if all(row.at > copy.at for copy in copies)]
     return evolve(
         found,
+        backup_advice=_how_to_choose(inquiry, guest, newer[0]) if newer else "",
         is_backup_chosen=bool(wanted),
         unsearched=[*found.unsearched, *unsearched],
         unsearched_in_node=[name for name in unsearched if await _is_in_dead_node(inquiry, guest, name)],
@@ -140,6 +148,18 @@ async def with_backup(inquiry: Inquiry, guest: StoredGuest, found: GuestRemains,
         has_unread_backup=bool(search.unread),
         shares_id_on=sorted(foreign),
     )
+
+
+def _how_to_choose(inquiry: Inquiry, guest: StoredGuest, listed: backups.ListedBackup) -> str:
+    arguments = f"{inquiry.node.lower()} --backup {shlex.quote(f'{guest.vmid}={listed.volume}')}"
+    rescue, at_home = f"`provd host rescue {arguments}`", f"`provd host guests {arguments}`"
+    if inquiry.is_rescue or listed.node not in ("", guest.node):
+        command = rescue
+    elif guest.node in inquiry.view.online:
+        command = at_home
+    else:
+        command = f"{rescue}, or {at_home} after a replacement"
+    return f"If you know that the backup with another uid is of this guest, run {command}."
 
 
 async def _best(
