@@ -1,6 +1,6 @@
 """What an owner asks of a rescue, and the plan that answers it."""
 
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from datetime import datetime
 from enum import StrEnum
 
@@ -78,6 +78,11 @@ class Loss:
     """False for a CD image from which the guest does not boot."""
 
 
+def real_losses(losses: Iterable[Loss]) -> list[Loss]:
+    """Return the losses apart from ejected CD images."""
+    return [loss for loss in losses if loss.needs_consent]
+
+
 @frozen
 class BackupChoice:
     volume: str
@@ -121,13 +126,13 @@ class PlannedGuest:
 
     @property
     def has_real_loss(self) -> bool:
-        return any(loss.needs_consent for loss in self.losses)
+        return bool(real_losses(self.losses))
 
     @property
     def why_it_stays(self) -> str:
         if self.verdict is Verdict.CANNOT_COME:
             return f"{self.message} {self.advice}"
-        losses = " and ".join(f"{one.key} ({one.reason})" for one in self.losses)
+        losses = " and ".join(f"{loss.key} ({loss.reason})" for loss in real_losses(self.losses))
         cause = f"It would come without {losses}." if losses else "Its server would come with losses."
         return f"{cause} Accept that in the dialog, with `--accept-missing`, or with `without` in the API."
 

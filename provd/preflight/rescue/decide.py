@@ -13,7 +13,7 @@ from provd.domain.cluster.placement import Placement, Way
 from provd.domain.cluster.servers import Proof, Role
 from provd.domain.errors import Invalid
 from provd.domain.forecast.words import ask_forecast
-from provd.domain.rescue.plan import PlannedGuest, RescuePlan, RescueRequest, Source
+from provd.domain.rescue.plan import PlannedGuest, RescuePlan, RescueRequest, Source, real_losses
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.preflight.replacement.checks import OLD_SYSTEM, is_dead
@@ -187,7 +187,11 @@ def _candidate(
 ) -> _Candidate | None:
     choice = request.choice(one.vmid)
     coming = [vmid for vmid, it in earlier.items() if it.starts]
-    whole = [vmid for vmid in coming if any(not it.losses for it in earlier[vmid].options.values())]
+    whole = [
+        vmid
+        for vmid in coming
+        if any(not real_losses(option.losses) for option in earlier[vmid].options.values())
+    ]
     sources = copies(facts, one, coming, whole)
     if choice.backup and not one.guest.is_whole:
         sources = [evolve(it, backup=choice.backup) for it in sources if it.source is Source.BACKUP]

@@ -9,7 +9,7 @@ from provd.cluster.replace.moves import STALE_LOCKS
 from provd.domain.cluster.fates import RESTORE_BY_HAND, GuestRemains, Place, in_older_backups
 from provd.domain.cluster.placement import Placement
 from provd.domain.cluster.servers import HOLD_DATA, Proof
-from provd.domain.rescue.plan import BackupChoice, PlannedGuest, RescueRequest, Source, Verdict
+from provd.domain.rescue.plan import BackupChoice, PlannedGuest, RescueRequest, Source, Verdict, real_losses
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.preflight.rescue.facts import RescueFacts, Stranded
@@ -100,7 +100,7 @@ def placed(
     if option.needs_consent or any(it.verdict is Verdict.NEEDS_CONSENT for it in servers):
         verdict = Verdict.NEEDS_CONSENT
     elif one.guest.is_in_hands_of_ha and one.guest.is_whole and not option.losses:
-        verdict = Verdict.BY_HA
+        verdict = Verdict.BY_HA  # Even a CD image counts here, because HA does not eject it.
     notes = [*_about_guest(one.guest, servers), *_about_copy(facts, one, option, place)]
     if place.shortages:
         notes.append(
@@ -126,7 +126,7 @@ def _about_guest(guest: GuestRemains, servers: Sequence[PlannedGuest]) -> Iterat
         yield "provd waits for HA, which can choose another node."
     holders = {one.vmid for one in (*guest.disks_wait_for, *guest.backups_wait_for) if one.role in HOLD_DATA}
     for server in (one for one in servers if one.vmid in holders):
-        if keys := [one.key for one in server.losses]:
+        if keys := [loss.key for loss in real_losses(server.losses)]:
             yield f"Guest {server.vmid} comes without {listed(keys)}, so it may lack the data of this guest."
         elif server.source is not Source.SHARED:
             yield f"Guest {server.vmid} comes from a {server.source}, so its restored disks have older data."
@@ -143,7 +143,7 @@ def _about_copy(facts: RescueFacts, one: Stranded, option: Option, place: Placem
     elif guest.unsearched:
         yield f"provd could not look for a newer copy on {listed(guest.unsearched)}."
     if guest.passed_over and not copy.is_chosen_later:
-        yield f"provd does not use {'; '.join(guest.passed_over)}."
+        yield f"provd does not use {'; '.join(guest.passed_over)}. {guest.backup_advice}".strip()
     if guest.replica is not None and copy.at is not None and guest.replica.at > copy.at:
         lacks = f", which lacks {listed(guest.replica_lacks)}" if guest.replica_lacks else ""
         yield f"{guest.replica.node} has a newer replica{lacks}."

@@ -9,7 +9,7 @@ from provd.domain.checks import Check
 from provd.domain.cluster.residents import Resident
 from provd.domain.forecast import words
 from provd.domain.forecast.result import Failure, GuestForecast, NodeForecast, Origin, Way
-from provd.domain.rescue.plan import PlannedGuest, RescuePlan, Source, Verdict
+from provd.domain.rescue.plan import PlannedGuest, RescuePlan, Source, Verdict, real_losses
 from provd.domain.text.wording import age, guest_label, listed
 from provd.preflight.replacement.checks import OLD_SYSTEM, QUORUM
 
@@ -59,7 +59,10 @@ def _foreseen(forecast: NodeForecast | None, failure: Failure) -> dict[int, Gues
 def _from_forecast(row: Row, guest: GuestForecast, at: datetime) -> Row:
     if guest.way is Way.NONE:
         return evolve(row, warning=f"No {'known ' if guest.origin is Origin.UNKNOWN else ''}copy. {_KEEP}")
-    lacks = [*(one.key for one in guest.volumes if not one.is_saved), *(one.key for one in guest.without)]
+    lacks = [
+        *(one.key for one in guest.volumes if not one.is_saved),
+        *(loss.key for loss in real_losses(guest.without)),
+    ]
     return evolve(
         row,
         source=_with_age(words.source(guest), guest.data_at, at),
@@ -113,7 +116,7 @@ def _from_plan(
         notes += [f"Comes after {servers}.", guest.message]
     elif guest.verdict is Verdict.BY_HA:
         notes.append("HA is about to recover it.")
-    elif guest.source is Source.SHARED and not guest.losses:
+    elif guest.source is Source.SHARED and not guest.has_real_loss:
         notes.append("Keeps its data.")
     if not starts and guest.verdict is not Verdict.BY_HA:
         notes.append("Stays off unless rescued with a guest that needs it." if guest.starts else "Stays off.")
@@ -121,7 +124,7 @@ def _from_plan(
         row,
         source=_with_age(source, guest.data_at, at),
         loses_since=guest.data_at,
-        warning=_without([one.key for one in guest.losses]),
+        warning=_without([loss.key for loss in real_losses(guest.losses)]),
         note=" ".join(notes),
         action="" if guest.verdict is Verdict.BY_HA else f"{verb} {guest.target}…",
         targets=targets,

@@ -30,6 +30,8 @@ class LossView(TypedDict):
     key: str
     """Of its configuration, like `mp0` or `usb0`."""
     reason: str
+    needs_consent: bool
+    """False for a CD image that is only ejected."""
 
 
 class BackupChoiceView(TypedDict):
@@ -94,7 +96,7 @@ class RescueView(TypedDict):
 
 
 def rescue_view(plan: RescuePlan) -> RescueView:
-    warns = any(one.stays_behind or one.losses or one.needs_overcommit for one in plan.guests) or any(
+    warns = any(one.stays_behind or one.has_real_loss or one.needs_overcommit for one in plan.guests) or any(
         one.result is Result.WARNING for one in plan.checks
     )
     return {
@@ -164,7 +166,10 @@ def _guest_view(guest: PlannedGuest, at: datetime) -> PlannedGuestView:
         "target": guest.target or None,
         "data_at": rfc3339(guest.data_at) if guest.data_at is not None else None,
         "backup": guest.backup or None,
-        "losses": [{"key": one.key, "reason": one.reason} for one in guest.losses],
+        "losses": [
+            {"key": loss.key, "reason": loss.reason, "needs_consent": loss.needs_consent}
+            for loss in guest.losses
+        ],
         "after": guest.after,
         "starts": guest.starts,
         "needs_overcommit": guest.needs_overcommit,
