@@ -251,8 +251,7 @@ def _require_writable(state_dir: Path) -> None:
             return
         problem = f"cannot write to the state directory {state_dir}"
     raise Refused(
-        f"{problem}. Set paths.state_dir in the configuration file to a directory that this user "
-        "can write to"
+        f"{problem}. Set paths.state_dir in the configuration file to a directory that this user can write to"
     )
 
 

@@ -52,8 +52,8 @@ def furnish(state: ClusterState, home: Homelab, now: int) -> list[float]:
             one.kept_in = f"{keeper.vmid} {keeper.disks[-1].key}"
     for name, node in home.full:
         contents.storage_of(state, name).free[node] = 1 << 20
-    if home.has_umlauts:  # The API sends each byte as one character.
-        contents.storage_of(state, "nas").options["export"] = "/Öffentlich".encode().decode("latin-1")
+    if home.has_umlauts:
+        contents.storage_of(state, "nas").options["export"] = "/Öffentlich"
     state.ceph_nodes = list(home.storages.get("ceph", ()))
     guests = {one: _add_guest(state, one) for one in home.guests}
     ages = {0, *(one.replica_age for one in guests), *(it.age for one in guests for it in one.backups)}

@@ -1,7 +1,9 @@
 """What a guest wrote after its last replication outlives each job and migration. The judge checks that."""
 
+import json
 import re
-from contextlib import asynccontextmanager
+import sqlite3
+from contextlib import asynccontextmanager, closing
 from functools import partial
 
 import pytest
@@ -18,6 +20,7 @@ from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.test_last_node import install
 from endtoend.updates.small_clusters import run
 from endtoend.world import open_world
+from provd.store.database import now, timestamp
 
 HOST, DISK = "/api/hosts/1", "tank:vm-100-disk-0"
 
@@ -336,3 +339,51 @@ async def test_a_job_comes_back_although_the_owner_has_dismissed_its_step(tmp_pa
         await lab.world.power_on_member(lab.machine)
         await lab.until_targets(pve1=True, pve3=True)
         lab.run_jobs()
+
+
+@pytest.mark.parametrize("stage", ["rescued", "returning", "returned"])
+async def test_what_0_7_0_has_recorded_is_protected_and_gets_its_jobs_back(tmp_path, stage):
+    """That release disabled all jobs. Its return removed the one to the node, and gave it a new number."""
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        await lab.world.power_on_member(lab.machine)
+        await lab.world.stop()
+        lab.take_over("pve2")
+        lines = ["pvesr disable 100-0", "pvesr disable 100-1"]
+        lines += ["pvesr delete 100-1 --keep 1"] if stage != "rescued" else []
+        if stage == "returned":
+            lines += [
+                "qm shutdown 100",
+                "qm migrate 100 pve3",
+                "qm start 100",
+                "pvesr create-local-job 100-2 pve2",
+            ]
+        assert {lab.type(line) for line in lines} == {0}
+        volume, at = {"key": "scsi0", "name": DISK}, timestamp(now())
+        guest = {
+            "vmid": 100,
+            "kind": "qemu",
+            "name": "",
+            "at": at,
+            "data_at": at,
+            "settings": {"scsi0": DISK},
+        }
+        if stage == "returning":
+            guest |= {"comes_from": "pve2", "owed": {"job": {"id": "100-1", "next_id": "100-2"}}}
+        with closing(sqlite3.connect(lab.world.database)) as db, db:
+            db.execute("INSERT INTO leftovers (host_id, step) VALUES (1, 'replication_100')")
+            if stage == "returned":
+                record = json.dumps({"guest": guest, "volume": volume})
+                db.execute("INSERT INTO spare_volumes VALUES (1, ?, ?)", (DISK, record))
+            else:
+                db.execute(
+                    "INSERT INTO rescued_guests VALUES (1, 100, ?)",
+                    [json.dumps(guest | {"volumes": [volume]})],
+                )
+        await lab.world.start()
+        if stage != "returned":
+            await lab.provd("host return pve3 -y --wait")
+        await lab.until_targets(pve1=True, pve2=True)
+        for node in ("pve1", "pve2", "pve3"):
+            lab.migrate(node)
+        await lab.use_old()
