@@ -62,17 +62,18 @@ async def _restore_machine(fitting: Fitting, attempt: Attempt) -> str:
     first, single_disks = fitting.best(), fitting.single_disks()
     try:
         return await attempt(first)
-    except RestoreFailed as failure:
-        if first == single_disks and "incompatible" in failure.causes:
-            second = fitting.ordinary()
-        elif single_disks is not None and first != single_disks and failure.lacked_room:
-            second = single_disks
-        else:
-            raise
-        try:
-            return await attempt(second)
-        except RestoreFailed as second_failure:
-            raise second_failure.with_advice(f"At the first attempt, {failure}") from second_failure
+    except RestoreFailed as exc:
+        failure = exc
+    if first == single_disks and "incompatible" in failure.causes:
+        second = fitting.ordinary()
+    elif single_disks is not None and first != single_disks and failure.lacked_room:
+        second = single_disks
+    else:
+        raise failure
+    try:
+        return await attempt(second)
+    except RestoreFailed as exc:
+        raise exc.with_advice(f"At the first attempt, {failure}") from exc
 
 
 async def _restore_container(
@@ -81,15 +82,16 @@ async def _restore_container(
     recipe = fitting.best()
     try:
         return await attempt(recipe)
-    except RestoreFailed as failure:
-        if not failure.lacked_room:
+    except RestoreFailed as exc:
+        if not exc.lacked_room:
             raise
-        fitting = await with_free_space(fitting, witnesses, [fitting.node])
-        # After a stop, the storage is full, so a larger volume would only fill it again.
-        may_grow = "stopped" not in failure.causes and enlargements < MOST_ENLARGEMENTS
-        if not (sizes := fitting.larger_sizes(recipe, failure.paths) if may_grow else {}):
-            advice = "Its files need more space. Make room, or choose another storage, and repeat the restore"
-            missing = fitting.missing_room()
-            raise failure.with_advice(str(missing) if missing and missing.is_known else advice) from failure
+        failure = exc
+    fitting = await with_free_space(fitting, witnesses, [fitting.node])
+    # After a stop, the storage is full, so a larger volume would only fill it again.
+    may_grow = "stopped" not in failure.causes and enlargements < MOST_ENLARGEMENTS
+    if not (sizes := fitting.larger_sizes(recipe, failure.paths) if may_grow else {}):
+        advice = "Its files need more space. Make room, or choose another storage, and repeat the restore"
+        missing = fitting.missing_room()
+        raise failure.with_advice(str(missing) if missing and missing.is_known else advice) from failure
     larger = evolve(fitting, enlarged={**fitting.enlarged, **sizes})
     return await _restore_container(larger, attempt, witnesses, enlargements + 1)
