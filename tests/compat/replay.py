@@ -68,6 +68,7 @@ class Replay:
         """Let the machine get as far as `state`, with the answer file and the script of the release."""
         files = snapshots.load(self.release / f"installation-{name}.yaml")
         self.machine = self.world.machine(3)
+        self.world.judge.is_replaying = True
         self.responses = {"ipxe": INSTALLER, "file": f'\ntoken = "{files["iso_token"]}"\n'}
         if state == "pxe_booted":
             await self.boot(Phase.INSTALLER)
@@ -124,4 +125,5 @@ class Replay:
         for path, text in snapshot.get("cluster_files", {}).items():
             write_file(world.cluster.pve / path, text)
         snapshots.write_state(world, self.release, snapshot)
+        world.judge.is_replaying = False
         await world.start()

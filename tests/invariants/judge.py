@@ -22,6 +22,8 @@ class Judge:
         self.disks, self._undo = DiskRule(self._rows), UndoRule(self._rows)
         self.violations = {}
         """The cause of each. A violation begins with the name of its invariant, such as `I1`."""
+        self.is_replaying = False
+        """Machines get the recorded answers of an earlier release, whose database is not in place yet."""
         self._commands, self._taken = [], 0
 
     @contextmanager
@@ -54,7 +56,8 @@ class Judge:
         self._undo.follow(state, is_by_provd=bool(cause and self._commands))
 
     def before_erasure(self, machine, disk):
-        self._note(self.disks.objections(machine, disk), "the installer or the live system")
+        if not self.is_replaying:
+            self._note(self.disks.objections(machine, disk), "the installer or the live system")
 
     def verdict(self):
         return [f"{violation} ({cause})" for violation, cause in self.violations.items()]
