@@ -145,6 +145,8 @@ class World:
     """The time limit of `when`. A test raises it to wait for one of provd's own."""
     judge: Judge = field(init=False)
     """Of the five invariants. It sees nothing on real sockets."""
+    expected_violations: list[str] = field(factory=list)
+    """The invariants that this test breaks on purpose, such as `I4`."""
     _hold: tuple[int, State] | None = None
     """The ID of a host, and the state in which it stays."""
     _booted_early: Machine | None = None
@@ -571,13 +573,13 @@ async def open_world(
             simulation.observers[cluster.directory] = world.judge
         try:
             yield world
-            is_judged = simulation and cluster.directory in simulation.observers
-            if is_judged and (violations := await world.verdict()):
-                raise AssertionError("\n".join(violations))
+            violations = await world.verdict() if simulation else world.expected_violations
+            if [violation[:2] for violation in violations] != world.expected_violations:
+                raise AssertionError("\n".join(violations) or f"expected {world.expected_violations}")
         finally:
             if simulation:
                 simulation.note_waits()
-                simulation.observers.pop(cluster.directory, None)
+                del simulation.observers[cluster.directory]
                 print(*world.judge.verdict(), sep="\n")
             for machine in world.machines:
                 machine.power_off()

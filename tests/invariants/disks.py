@@ -7,7 +7,9 @@ _ORDERS = """
       FROM operations JOIN hosts ON hosts.id = host_id
       LEFT JOIN wipes ON wipes.operation_id = operations.id
       LEFT JOIN disk_selections ON disk_selections.operation_id = operations.id
-     WHERE hosts.mac = ? AND (answered_at NOTNULL OR wipes.record NOTNULL)
+     WHERE hosts.mac = ? AND (
+           answered_at NOTNULL OR wipes.record NOTNULL
+           OR json_array_length(disk_selections.record, '$.erase_too'))
      ORDER BY operations.id DESC LIMIT 1
 """
 

@@ -37,10 +37,11 @@ async def test_a_command_is_judged_by_its_effect(tmp_path, simulation, command, 
         done = await simulation.execute(world.members["pve1"].ssh_server, command, b"")
         assert done.returncode == 0, done
         assert [violation[:2] for violation in await world.verdict()] == expected
-        del simulation.observers[world.cluster.directory]
+        world.expected_violations = expected
 
 
-async def test_a_disk_needs_an_operation_and_is_erased_once(tmp_path, simulation):
+@pytest.mark.simulated
+async def test_a_disk_needs_an_operation_and_is_erased_once(tmp_path):
     async with open_world(tmp_path) as world:
         await world.start()
         machine, stranger = world.machine(1), world.machine(2)
@@ -50,7 +51,7 @@ async def test_a_disk_needs_an_operation_and_is_erased_once(tmp_path, simulation
             world.judge.before_erasure(victim, victim.hardware.disks[0])
         twice, unordered = await world.verdict()
         assert ("twice" in twice, "no operation" in unordered) == (True, True)
-        del simulation.observers[world.cluster.directory]
+        world.expected_violations = ["I3", "I3"]
 
 
 def test_the_judge_shares_no_code_with_provd():

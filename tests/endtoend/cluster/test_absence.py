@@ -50,6 +50,7 @@ async def test_an_override_gives_up_only_the_guest_that_cannot_move(tmp_path):
         assert "gives up the guests 102 gpu. Continue?" in question.err
         assert "Lost Guests that you give up: 102 gpu" in " ".join(question.err.split())
         await world.call("POST", path, {"drain": True, "force": "pve3", "give_up": [101]}, expect=409)
+        world.judge.data.accept_loss(102)
         started = await provd(*command, "-y", "-o", "json", config=world.lab.configuration)
         over = await world.until_over(json.loads(started.out))
         assert (over["outcome"], await moved(world, over)) == ("done", ["101", "101"])

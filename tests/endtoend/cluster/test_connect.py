@@ -201,6 +201,7 @@ async def test_a_failed_creation_is_undone(unconnected, can_undo):
         file.unlink()
     if not can_undo:
         (root / "usr/local/bin/pmxcfs").write_text("#!/bin/sh\nexit 255\n")
+        world.expected_violations = ["I4"]  # Without corosync and pmxcfs, no command helps.
     before = access_in(world)
     said = (await connect(world, 502, create_cluster="home"))["detail"]
     assert (root / "etc/pve/nodes/pve1/qemu-server/100.conf").exists()

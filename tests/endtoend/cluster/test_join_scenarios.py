@@ -105,6 +105,7 @@ async def test_a_cancelled_join_reports_what_provd_cannot_remove(world: World) -
     machine, operation = await started(world)
     await world.reported(operation, Event.JOIN_WAITS_FOR_QUORUM)
     world.set_faults(peer_down=["pve1"])
+    world.expected_violations = ["I4"]  # Only a command on pve1 can give it its quorum back.
     over = await world.call("POST", f"/api/operations/{operation['id']}/cancel")
     assert "the cluster could not be checked for an entry of nuc1" in over["detail"]
     await assert_nothing_lingers(world, machine)

@@ -176,7 +176,8 @@ async def test_a_restore_does_not_let_replication_delete_the_replica(tmp_path):
             state.storages[-1].backups["nas:backup/vzdump-qemu-103-2026_01_01-03_00_00.vma"] = true_time()
         assert (await actions(world))[103] == ["replica", "restore"]
         assert (await order(world, 103, "restore", start=True))["outcome"] == "done"
-        assert (guest(world, 103).status, world.cluster.read().replication[1].disable) == ("running", True)
+        assert guest(world, 103).status == "running"
+        assert [job.id for job in world.cluster.read().replication] == ["101-0"]
 
 
 async def test_a_removal_is_checked_first_and_names_what_provd_forgets(tmp_path):
