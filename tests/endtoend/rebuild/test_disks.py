@@ -117,6 +117,7 @@ async def test_fails_if_the_installer_has_used_another_disk(world, monkeypatch):
         return tuple(disk for disk in hardware.disks if disk.serial == "S6B0NX0001")
 
     monkeypatch.setattr(answer_rules, "select_disks", wrong_disk)
+    world.expected_violations = ["I3"]
     await world.start()
     machine = world.machine(disks=drives(2))
     operation = await world.rebuild(await world.register(machine, options=ALONE), disks=["S6B0NX0000"])
