@@ -122,6 +122,10 @@ def _put_back(copy, directory):
             old.backup(live)
         for suffix in ("", "-wal", "-shm"):
             (directory / f"{name}{suffix}").replace(copy / f"{name}{suffix}")
+    # A connection that has not read yet holds only the main file, and SQLite has deleted the others.
+    for database in (file for file in directory.glob("*.db") if (copy / file.name).exists()):
+        shutil.copy2(copy / database.name, database)
+        database.replace(copy / database.name)
     shutil.rmtree(directory)
     copy.rename(directory)
 

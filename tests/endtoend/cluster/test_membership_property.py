@@ -68,6 +68,7 @@ async def play(plan: Plan, directory: Path) -> None:
 
 
 PLANS = {
+    "killed before anything else": Plan(1, 0, 1, True, (KillDaemon(), Rebuild(0))),
     "a kept entry": Plan(1, 1, 0, True, (Rebuild(0, keep_entry=True, force=True), Listen(12))),
     "nodes go down while the daemon is away": Plan(
         3, 0, 1, True, (Rebuild(0), Listen(12), KillDaemon(), Down(1), Listen(9), Up(1), Rejoin(0))
