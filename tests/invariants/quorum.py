@@ -19,6 +19,8 @@ class QuorumRule:
             yield f"I4: the quorum is not back {WATCHDOG_SECONDS} s after `{self._taken_by}`"
         voters = _voters(state)
         gone, is_lost = self._voters - voters, self._was_quorate and not state.quorate
+        if cause and state.quorate and not self._was_quorate:  # Whoever has lowered the votes knows why.
+            self._failed_at = -inf
         self._voters, self._was_quorate = voters, state.quorate
         if gone and not cause:
             self._failed_at = now

@@ -44,6 +44,7 @@ async def test_the_survivor_keeps_its_quorum(tmp_path, interruption):
             else:
                 survivor.ssh_server.drop_sessions()
         await trio.sleep(WATCHDOG_SECONDS)
+        assert await world.verdict() == []
         assert key.read_bytes() != old_key
         assert world.cluster.read().quorate
 
