@@ -314,7 +314,7 @@ class Guests(Scenario):
         await self.post("guests", {"guests": [{"vmid": 102, "action": "restore", "start": True}]})
 
     async def recover(self):
-        if (await self.world.call("GET", f"{HOST}/guests"))["guests"]:
+        if (await self.world.call("POST", f"{HOST}/guests/check?listed_only=true"))["guests"]:
             await self.start()
             await self.wait()
         guest = self.world.cluster.read().guests[-1]
