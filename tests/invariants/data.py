@@ -28,12 +28,14 @@ def _places(state):
     """Return the volumes and backups that hold each piece of data, also inside a server that is off."""
     volumes = [(key, volume.data) for key, volume in state.volumes.items()]
     backups = [backup for storage in state.storages for backup in storage.backup_details.items()]
-    existing = {text for _, text in volumes}
-    existing |= {text for _, details in backups for text in details.get("data", {}).values()}
-    for storage in state.storages:
-        if storage.kept_in and storage.shown not in existing:  # The disk of its server is gone.
-            volumes = [(key, text) for key, text in volumes if f" {storage.storage}:" not in key]
-            backups = [backup for backup in backups if backup[0] not in storage.backup_details]
+    for storage in (storage for storage in state.storages if storage.kept_in):
+        # A backup of a server inside that server dies with its disk.
+        other_volumes = [(key, text) for key, text in volumes if f" {storage.storage}:" not in key]
+        other_backups = [backup for backup in backups if backup[0] not in storage.backup_details]
+        existing = {text for _, text in other_volumes}
+        existing |= {text for _, details in other_backups for text in details.get("data", {}).values()}
+        if storage.shown not in existing:
+            volumes, backups = other_volumes, other_backups
         for served in (json.loads(storage.earlier[text]) for text in existing & storage.earlier.keys()):
             volumes += [(key, volume["data"]) for key, volume in served["volumes"].items()]
             backups += served["details"].items()
