@@ -1,89 +1,107 @@
-"""Keeps the only member of a cluster from being reset while a second one joins or leaves.
+"""Keeps the quorum of the only node of a cluster while a second one joins or leaves.
 
-It has no quorum while the other node is listed but does not vote. Without quorum, HA cannot renew its locks
-and stops updating the watchdog, which expires after 60 s (pve-ha-manager, watchdog-mux.c). So a script on the
-member lowers the expected votes whenever only that node is missing. It runs detached, because provd can die
-meanwhile. Corosync raises the expected votes again when the node arrives (votequorum(5)).
+It has no quorum while the other node is listed but does not vote. It then starts no guest, and HA's watchdog
+resets it after 60 s (pve-ha-manager, watchdog-mux.c). So a script on it lowers the expected votes whenever
+only that node is missing. It starts before the change and runs detached, because provd can die or lose its
+connection. Corosync raises the expected votes again when the node arrives, and refuses to lower them while
+it votes (votequorum.c).
 """
 
-from shlex import quote
+from importlib.resources import files
 
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.operation_context import OperationContext
 from provd.cluster.ssh.shell import shell
-from provd.domain.activity import Event
+from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.errors import ClusterFailed
 
 STABLE_SECONDS = 120
-"""The guard ends when the new node has voted for so long, because a join that fails late takes its vote
-away again."""
+"""The guard ends when the other node has voted for so long."""
 
-UNLISTED_SECONDS = 300
-"""The guard ends if the new node is not added for so long."""
+JOIN_SECONDS = 3600
+"""The same for a join, whose undo takes the vote away again. provd ends that guard itself if it can."""
 
-GUARDING = "guarding"
+_GUARD = files(__package__).joinpath("quorum_guard.sh").read_text()
+_PID_FILE = '"${PROVD_ROOT:-}/run/provd-quorum-guard/pid"'
 
-# It also ends when the node is removed, another one is added, corosync stops, or a newer guard starts.
-_GUARD = f"""\
-d="$1" node="$2" own="$3" all="$4" stable="$5" unlisted={UNLISTED_SECONDS} online=0
-conf="${{PROVD_ROOT:-}}/etc/corosync/corosync.conf"
-has() {{ echo "$status" | grep -q "^$1: *$2 *$"; }}
-while sleep 1 && [ "$(cat "$d/pid")" = $$ ]; do
-    status="$(corosync-quorumtool -s)"
-    [ -n "$status" ] || systemctl -q is-active corosync || break
-    [ "$(grep -c "nodeid:" "$conf")" -le 2 ] || break
-    if ! grep -qi " name: $node$" "$conf"; then
-        [ $((unlisted -= 1)) -gt 0 ] || break
-        continue
-    fi
-    unlisted=0
-    if has "Total votes" "$all"; then
-        [ $((online += 1)) -lt "$stable" ] || break
-    elif has Quorate No && has "Expected votes" "$all"; then
-        online=0
-        pvecm expected "$own"
-    fi
-done
-[ "$(cat "$d/pid")" != $$ ] || rm -r "$d"
-"""
-
-# The watchdog stays active for some minutes after the last HA service was removed.
+# The new process ID ends an earlier guard.
 _START = f"""\
-r="${{PROVD_ROOT:-}}" d="${{PROVD_ROOT:-}}/run/provd-quorum-guard"
-[ -e "$r/run/watchdog-mux.active" ] || [ -s "$r/etc/pve/ha/resources.cfg" ] || exit 0
-mkdir -p "$d" && cd / || exit
+pid_file={_PID_FILE} guard="$1"
+shift
+mkdir -p "${{pid_file%/*}}" && cd / || exit
 trap "" HUP
-LC_ALL=C setsid sh -c {quote(_GUARD)} provd-quorum-guard "$d" "$@" >"$d/log" 2>&1 </dev/null &
-echo $! >"$d/pid" && echo {GUARDING}
+LC_ALL=C setsid sh -c "$guard" provd-quorum-guard "$pid_file" "$@" >"${{pid_file%/*}}/log" 2>&1 </dev/null &
+echo $! >"$pid_file"
 """
 
 
-def guard_command(hostname: str, *, member_votes: int, votes: int) -> str:
-    """On the only member: start the guard and print `GUARDING`, unless HA is not in use."""
+def guard_command(
+    hostname: str, *, member_votes: int, votes: int, stable_seconds: int = STABLE_SECONDS
+) -> str:
+    """Start the guard on the node that stays."""
     # A node with a majority of its own would split the cluster if the guard acted after it has joined.
-    stable = STABLE_SECONDS if votes <= member_votes else 0
-    return shell(_START, hostname, str(member_votes), str(member_votes + votes), str(stable))
+    stable = stable_seconds if votes <= member_votes else 0
+    return shell(_START, _GUARD, hostname, str(member_votes), str(member_votes + votes), str(stable))
 
 
-async def guard_quorum(context: OperationContext, admin: ClusterAdmin, cluster: Cluster, votes: int) -> None:
-    """Start the guard if the cluster will need the votes of the host. Raises `ClusterFailed`."""
+def release_command() -> str:
+    """End the guard before it acts again."""
+    return shell(f"rm -f {_PID_FILE}")
+
+
+async def guard_quorum(
+    context: OperationContext,
+    admin: ClusterAdmin,
+    cluster: Cluster,
+    votes: int,
+    stable_seconds: int = STABLE_SECONDS,
+) -> None:
+    """Start the guard if the cluster will need the votes of the host.
+
+    If it does not start, this raises `ClusterFailed` in a cluster with HA, and only warns in others.
+    """
     hostname = context.operation.hostname
-    rest = cluster.without_node(hostname)
-    if len(rest.nodes) != 1 or rest.survives_newcomer(votes):
+    if (member := _dependent_node(cluster, hostname, votes)) is None:
         return
-    [member] = rest.nodes
-    command = guard_command(hostname, member_votes=rest.expected_votes, votes=votes)
+    member_votes = cluster.without_node(hostname).expected_votes
+    command = guard_command(hostname, member_votes=member_votes, votes=votes, stable_seconds=stable_seconds)
     try:
-        done = await admin.run_in_any_shell(command, avoid=hostname, password=context.password)
+        await admin.run_in_any_shell(command, avoid=hostname, password=context.password)
     except ClusterFailed as exc:
         error = exc
     else:
-        if GUARDING in done.stdout:
-            message = f"{member.name} keeps its quorum without {hostname}, so that HA does not reset it"
-            await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
+        message = f"{member} keeps its quorum without {hostname}, also if provd stops"
+        await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
         return
     if await admin.uses_ha(context.password, avoid=hostname):
         raise ClusterFailed(
-            f"HA would reset {member.name} without quorum; provd needs a shell there to prevent it: {error}"
+            f"HA would reset {member} without quorum; provd needs a shell there to prevent it: {error}"
         ) from error
+    message = (
+        f"{member} has no quorum while {hostname} does not vote. If that lasts, run "
+        f"`pvecm expected {member_votes}` there. provd could not prepare that: {error}"
+    )
+    await context.report(Event.CLUSTER_EXPECTED_VOTES, message, Level.WARNING)
+
+
+async def release_guard(context: OperationContext, admin: ClusterAdmin, cluster: Cluster) -> None:
+    """End the guard after a join. From then on, only the owner decides whether a missing node is off."""
+    hostname = context.operation.hostname
+    entry = cluster.node(hostname)
+    if entry is None or (member := _dependent_node(cluster, hostname, entry.votes)) is None:
+        return
+    try:
+        await admin.run_in_any_shell(release_command(), avoid=hostname, password=context.password)
+    except ClusterFailed as exc:
+        failure = str(exc)
+    else:
+        return
+    message = f"for up to an hour, {member} may still lower its expected votes if {hostname} fails: {failure}"
+    await context.report(Event.CLUSTER_EXPECTED_VOTES, message, Level.WARNING)
+
+
+def _dependent_node(cluster: Cluster, hostname: str, votes: int) -> str | None:
+    """Return the only other node, if it has no quorum without these votes of the host."""
+    rest = cluster.without_node(hostname)
+    return rest.nodes[0].name if len(rest.nodes) == 1 and not rest.survives_newcomer(votes) else None

@@ -30,8 +30,18 @@ class Partition:
         return int(self.me in self.nodes and self.state.has_qdevice_vote(self.nodes[self.me]))
 
     @property
+    def expected_votes(self) -> int:
+        """`pvecm expected` does not reach a node that is cut off."""
+        is_cut_off = self.state.online_votes and not any(node.online for node in self.nodes.values())
+        return self.state.configured_votes if is_cut_off else self.state.expected_votes
+
+    @property
+    def quorum(self) -> int:
+        return self.expected_votes // 2 + 1
+
+    @property
     def quorate(self) -> bool:
-        return self.votes >= self.state.quorum and not self.state.faults.peer_no_quorum
+        return self.votes >= self.quorum and not self.state.faults.peer_no_quorum
 
 
 def cluster_information(state: ClusterState) -> str:
@@ -57,10 +67,10 @@ def quorum_information(partition: Partition) -> str:
         f"Ring ID:          {lowest:x}.{4 * (state.config_version + len(nodes)):x}\n"
         f"Quorate:          {'Yes' if partition.quorate else 'No'}\n\n"
         "Votequorum information\n----------------------\n"
-        f"Expected votes:   {state.expected_votes}\n"
-        f"Highest expected: {state.expected_votes}\n"
+        f"Expected votes:   {partition.expected_votes}\n"
+        f"Highest expected: {partition.expected_votes}\n"
         f"Total votes:      {partition.votes}\n"
-        f"Quorum:           {state.quorum} {' ' if partition.quorate else 'Activity blocked'}\n"
+        f"Quorum:           {partition.quorum} {' ' if partition.quorate else 'Activity blocked'}\n"
         f"Flags:            {''.join(f'{flag} ' for flag in flags)}\n\n"
     )
 

@@ -22,9 +22,10 @@ from provd.cluster.join.rules import fit_links, leftovers, membership_problem, o
 from provd.cluster.leave.remove_node import ManualStepNeeded, remove_node
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
-from provd.cluster.quorum_guard import guard_quorum
+from provd.cluster.quorum_guard import JOIN_SECONDS, guard_quorum, release_guard
 from provd.cluster.ssh.host import HostSsh
 from provd.domain.activity import Event
+from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.links import HostAddress, host_addresses
 from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import IPAddress
@@ -98,7 +99,7 @@ class ClusterJoin:
         # An older database may not know that provd has removed its key. Another member decides then.
         with suppress(AuthRefused):
             await ssh.run(context, join)
-        await self._verify(context, ssh.address)
+        await release_guard(context, self._admin, await self._verify(context, ssh.address))
 
     # --- the steps ---
 
@@ -156,14 +157,15 @@ class ClusterJoin:
                 request["nodeid"] = str(nodeid)
             request["votes"] = str(context.membership.votes)
         await add_names(session, names)
-        await guard_quorum(context, self._admin, cluster, entry.votes if entry else context.membership.votes)
+        votes = entry.votes if entry else context.membership.votes
+        await guard_quorum(context, self._admin, cluster, votes, JOIN_SECONDS)
         if not was_added(context):
             chosen = ", ".join(f"{address} on link {number}" for number, address in links.items())
             await context.report(Event.JOIN_PROGRESS, f"adding {hostname} to the cluster with {chosen}")
         return await self._admin.add_node(hostname, request, context.password)
 
-    async def _verify(self, context: OperationContext, address: IPAddress) -> None:
-        """Wait until an existing member sees the host online, with the certificate that the cluster knows."""
+    async def _verify(self, context: OperationContext, address: IPAddress) -> Cluster:
+        """Return the cluster once another node sees the host online, with the certificate that it knows."""
         hostname, reported = context.operation.hostname, ""
         pauses = Pauses(POLL_SECONDS)
         while True:
@@ -182,6 +184,7 @@ class ClusterJoin:
         compare = partial(self._admin.compare_certificate, name, address, context.password)
         await wait_for_certificate(hostname, compare, partial(context.report, Event.JOIN_CERTIFICATE))
         await context.report(Event.JOIN_VERIFIED, f"another node confirmed that {hostname} is in the cluster")
+        return cluster
 
     # --- after a failure ---
 

@@ -223,6 +223,7 @@ async def test_what_a_failed_join_left_is_named(scene: Scene) -> None:
     scene.faults(corosync_fails=True)
     with pytest.raises(JoinFailed):
         await scene.join()
+    assert any("If that lasts, run `pvecm expected 1` there" in line for line in scene.lab.told())
     assert await scene.cluster_join.remove_entry(scene.context) == (
         "the cluster lists pve50 and has no quorum: run `pvecm expected 1` and then `pvecm delnode pve50` "
         "on another node"
@@ -283,8 +284,10 @@ async def test_a_bare_addnode_lets_the_watchdog_expire(scene):
 
 
 @alone
-async def test_the_only_member_survives_a_hanging_join_without_provd(scene):
-    use_ha(scene)
+@pytest.mark.parametrize("has_ha", [True, False])
+async def test_the_only_member_survives_a_hanging_join_without_provd(scene, has_ha):
+    if has_ha:
+        use_ha(scene)
     scene.faults(udp_blocked=True)
     await scene.join_until(Event.JOIN_STARTED)
     while not scene.lab.cluster.read().quorate:
@@ -294,6 +297,7 @@ async def test_the_only_member_survives_a_hanging_join_without_provd(scene):
     scene.faults(udp_blocked=False)
     await scene.join()
     assert scene.lab.cluster.read().expected_votes == 2
+    assert not (scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid").exists()
 
 
 @pytest.mark.usefixtures("no_shell")

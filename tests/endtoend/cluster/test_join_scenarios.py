@@ -1,7 +1,12 @@
 """Rebuilds with problems during the join. tests/cluster/join tests the join itself."""
 
+import pytest
+import trio
+
+from deploy.lab.cluster.history import WATCHDOG_SECONDS
 from deploy.lab.machine.machine import Machine
 from endtoend.world import Json, World
+from provd.cluster.quorum_guard import STABLE_SECONDS
 from provd.domain.activity import Event
 
 
@@ -100,12 +105,43 @@ async def test_a_cancelled_join_leaves_nothing_before_the_next_one_starts(world:
 
 
 async def test_a_cancelled_join_reports_what_provd_cannot_remove(world: World) -> None:
-    """The only other member does not respond."""
+    """The only other member does not respond, and gets its quorum back by itself."""
     world.set_faults(udp_blocked=True)
     machine, operation = await started(world)
     await world.reported(operation, Event.JOIN_WAITS_FOR_QUORUM)
     world.set_faults(peer_down=["pve1"])
-    world.expected_violations = ["I4"]  # Only a command on pve1 can give it its quorum back.
     over = await world.call("POST", f"/api/operations/{operation['id']}/cancel")
     assert "the cluster could not be checked for an entry of nuc1" in over["detail"]
     await assert_nothing_lingers(world, machine)
+
+
+@pytest.mark.simulated
+async def test_the_only_node_keeps_its_quorum_if_provd_dies_and_the_host_votes_late(world: World) -> None:
+    """After the join, a missing node takes the quorum as in any cluster of two."""
+    world.set_faults(udp_blocked=True)
+    machine, operation = await started(world)
+    await world.reported(operation, Event.JOIN_STARTED)
+    await world.kill()
+    await trio.sleep(WATCHDOG_SECONDS)
+    assert (world.cluster.read().quorate, world.member_states()["nuc1"]) == (True, False)
+    world.set_faults(udp_blocked=False)
+    await world.start()
+    assert (await world.until_over(operation))["outcome"] == "done", await world.messages(operation)
+    assert world.cluster.read().expected_votes == 2
+    await world.power_off(machine)
+    await trio.sleep(WATCHDOG_SECONDS)
+    assert not world.cluster.read().quorate
+
+
+@pytest.mark.simulated
+async def test_the_undo_of_a_join_that_has_voted_for_long_leaves_the_quorum(world: World) -> None:
+    """provd stops corosync on the host, and cannot reach the other node."""
+    world.set_faults(udp_blocked=True)
+    _, operation = await started(world)
+    await world.reported(operation, Event.JOIN_WAITS_FOR_QUORUM)
+    world.set_faults(peer_down=["pve1"], udp_blocked=False)
+    await world.reported(operation, Event.JOIN_UNVERIFIED)
+    await trio.sleep(2 * STABLE_SECONDS)
+    await world.call("POST", f"/api/operations/{operation['id']}/cancel")
+    await trio.sleep(WATCHDOG_SECONDS)
+    assert (world.cluster.read().quorate, world.member_states()["nuc1"]) == (True, False)
