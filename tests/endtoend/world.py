@@ -155,7 +155,7 @@ class World:
 
     def __attrs_post_init__(self) -> None:
         self.proxy.guard = self._hold_requests
-        self.judge = Judge(self.cluster, self.database, self._is_serving)
+        self.judge = Judge(self.cluster, self.rows, self._is_serving)
 
     def _is_serving(self) -> bool:
         daemon = self.daemon
@@ -341,10 +341,10 @@ class World:
     def database(self) -> Path:
         return self.lab.directory / "state" / "provd.db"
 
-    def rows(self, query: str) -> list[tuple[Any, ...]]:
+    def rows(self, query: str, *values: object) -> list[tuple[Any, ...]]:
         """Read the database of the running daemon."""
         with self.reading() as db:
-            return db.execute(query).fetchall()
+            return db.execute(query, values).fetchall()
 
     @contextmanager
     def reading(self) -> Iterator[sqlite3.Connection]:

@@ -15,4 +15,5 @@ from homelabs.test_seeds import seeds_in
 async def test_the_invariants_hold(tmp_path, seed):
     print(home := draw_for_life(seed))
     async with build(tmp_path, home) as site:
-        await Life(site, seed).run()
+        with site.world.reading():
+            await Life(site, seed).run()

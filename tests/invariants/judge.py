@@ -4,9 +4,8 @@ A change has a cause if a program on a node, its API, HA or an installer has mad
 test has changed the lab itself: a disk has died, or a guest has written. That is never a violation.
 """
 
-import sqlite3
 from collections import Counter
-from contextlib import closing, contextmanager
+from contextlib import contextmanager
 
 from deploy.lab.runtime import true_time
 from invariants.data import DataRule
@@ -16,10 +15,10 @@ from invariants.temporary_changes import UndoRule
 
 
 class Judge:
-    def __init__(self, cluster, database, is_provd_running):
-        self.cluster, self._database, self._is_provd_running = cluster, database, is_provd_running
+    def __init__(self, cluster, rows, is_provd_running):
+        self.cluster, self._is_provd_running = cluster, is_provd_running
         self.data, self.quorum = DataRule(), QuorumRule()
-        self.disks, self._undo = DiskRule(self._rows), UndoRule(self._rows)
+        self.disks, self._undo = DiskRule(rows), UndoRule(rows)
         self.violations = {}
         """The cause of each. A violation begins with the name of its invariant, such as `I1`."""
         self.is_replaying = False
@@ -70,7 +69,3 @@ class Judge:
         for violation in violations:
             if violation not in self.violations:
                 self.violations[violation] = cause
-
-    def _rows(self, query, *values):
-        with closing(sqlite3.connect(f"file:{self._database}?mode=ro", uri=True)) as db:
-            return db.execute(query, values).fetchall()

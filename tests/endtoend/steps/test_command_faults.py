@@ -1,12 +1,18 @@
 """Each command that an operation sends to a node fails in turn, in each way, under the eyes of the judge.
 
-By default, the seed draws one command and one fault for each kind of operation. PROVD_COMMANDS=1-999 runs all
-faults for the commands with these numbers, each in a new lab. A repeated command counts once per step.
+By default, the seed draws one command and one fault for each kind of operation. PROVD_COMMANDS=1-200 runs all
+faults for the commands with these numbers, each as a test such as `rescue-hang-12`. A repeated command counts
+once per step.
+
+A run without faults first lists the commands. Two faults are then skipped, because they repeat another one:
+`after` for a command that ends at once and changes no file and no process, which equals `before`, and
+`provd_dies` if all files, also those of provd, and all processes are as after the previous command.
 """
 
 import os
 import re
 import shutil
+from functools import cache, partial
 from random import Random
 from subprocess import CompletedProcess
 
@@ -14,14 +20,16 @@ import pytest
 import trio
 
 from endtoend.steps.faults import install
+from endtoend.steps.lab_digest import LabDigest
 from endtoend.steps.rescues import Rescue, ReturnWithVolumes
 from endtoend.steps.scenarios import SCENARIOS, Scenario
 from endtoend.world import open_world, patch_daemons
-from simulator.simulation import LIMIT, SEED
+from simulator.simulation import LIMIT, SEED, Simulation
 
 FAULTS = ("before", "after", "hang", "node_dies", "provd_dies")
 SCENES = {**SCENARIOS, "rescue": Rescue, "return_with_volumes": ReturnWithVolumes}
 WITHOUT_COMMANDS = ("wipe", "inspection")
+DRAWN = "drawn"
 PATIENCE = 200
 """After so many seconds, the owner cancels an operation that waits, and starts a dead node."""
 _STEP = "SELECT name FROM steps WHERE started_at NOTNULL AND outcome IS NULL"
@@ -30,24 +38,52 @@ _STEP = "SELECT name FROM steps WHERE started_at NOTNULL AND outcome IS NULL"
 class Injector:
     """Takes the place of `Simulation.execute`, and breaks the command with this number."""
 
-    def __init__(self, scenario, execute, fault, number):
-        self.scenario, self._execute, self.fault, self.number = scenario, execute, fault, number
+    def __init__(self, scenario, simulation, fault=None, number=None):
+        self.scenario, self._execute, self.fault, self.number = scenario, simulation.execute, fault, number
         self.seen, self.root, self.has_struck = set(), None, trio.Event()
 
     async def __call__(self, server, command, stdin):
         steps = self.scenario.world.rows(_STEP) if self.root is None else ()
+        earlier = len(self.seen)
         if steps:
             self.seen.add((steps[-1], re.sub(r"[0-9a-f]{8,}", "", command)))
-        if not steps or len(self.seen) != self.number:
+        if len(self.seen) == earlier:
+            return await self._execute(server, command, stdin)
+        return await self.run_new(server, command, stdin, steps[-1][0])
+
+    async def run_new(self, server, command, stdin, step):
+        """Run a command that this step has not sent before."""
+        if len(self.seen) != self.number:
             return await self._execute(server, command, stdin)
         self.root = server.root
-        print(f"=== PROVD_COMMANDS={self.number}: {self.fault} in {steps[-1][0]}: {command[-200:]!r}")
+        print(f"=== PROVD_COMMANDS={self.number}: {self.fault} in {step}: {command[-200:]!r}")
         if self.fault not in ("before", "hang"):
             await self._execute(server, command, stdin)
         self.has_struck.set()
         if self.fault in ("before", "after"):
             return CompletedProcess(command, 255, b"", b"the test broke this command\n")
         return await trio.sleep_forever()
+
+
+class Survey(Injector):
+    """Breaks nothing, and finds the faults that would repeat another one."""
+
+    def __init__(self, scenario, simulation):
+        super().__init__(scenario, simulation)
+        self._digest, self._after_previous = LabDigest(scenario.world, simulation.lockstep), None
+        self.repeats = set()
+        """Each as a fault and the number of a command."""
+
+    async def run_new(self, server, command, stdin, step):
+        number, began, before = len(self.seen), trio.current_time(), self._digest.take()
+        done = await self._execute(server, command, stdin)
+        after = self._digest.take()
+        if after == before and trio.current_time() - began < 1:
+            self.repeats.add(("after", number))
+        if after == self._after_previous:
+            self.repeats.add(("provd_dies", number))
+        self._after_previous = after
+        return done
 
 
 async def react(scenario, injector):
@@ -70,52 +106,74 @@ async def react(scenario, injector):
     await (Scenario.wait(scenario) if dies else scenario.wait())
 
 
-async def run_with_fault(directory, simulation, monkeypatch, scene, fault, number):
-    """Return the number of commands, up to the broken one."""
+async def run_scene(directory, simulation, scene, make_injector):
+    """Run the operation of a scene in a new lab, and return its injector."""
     simulation.limit = trio.current_time() + LIMIT
-    async with open_world(directory, members=scene.others, trusted=True) as world:
-        scenario = scene(world)
-        patch_daemons(monkeypatch, install, scenario.faults)
-        await world.start()
-        await scenario.set_up()
-        await scenario.prepare()
-        injector = Injector(scenario, simulation.execute, fault, number)
-        with monkeypatch.context() as patch, world.reading():
-            patch.setattr(simulation, "execute", injector)
-            await scenario.start()
-            while scenario.running and not injector.has_struck.is_set():
-                await scenario.assist()
-                with trio.move_on_after(0.2):
-                    await injector.has_struck.wait()
-        await (react(scenario, injector) if injector.root else scenario.wait())
-        world.judge.check()
-        if fault != "node_dies":  # A node that has missed a change of the cluster needs its own recovery.
-            await scenario.recover()
-        assert "Traceback" not in world.log.read_text()
+    with pytest.MonkeyPatch.context() as monkeypatch:
+        async with open_world(directory, members=scene.others, trusted=True) as world:
+            scenario = scene(world)
+            patch_daemons(monkeypatch, install, scenario.faults)
+            await world.start()
+            with world.reading():
+                await scenario.set_up()
+                await scenario.prepare()
+                injector = make_injector(scenario, simulation)
+                with monkeypatch.context() as patch:
+                    patch.setattr(simulation, "execute", injector)
+                    await scenario.start()
+                    while scenario.running and not injector.has_struck.is_set():
+                        await scenario.assist()
+                        with trio.move_on_after(0.2):
+                            await injector.has_struck.wait()
+                await (react(scenario, injector) if injector.root else scenario.wait())
+                world.judge.check()
+                # A node that has missed a change of the cluster needs its own recovery.
+                if injector.fault != "node_dies":
+                    await scenario.recover()
+            assert "Traceback" not in world.log.read_text()
     shutil.rmtree(directory)
-    return len(injector.seen)
+    return injector
+
+
+@cache
+def survey(kind, base):
+    """Return the number of commands of a kind of operation, and the faults that repeat another one."""
+    simulation, directory = Simulation(SEED), base / f"survey-{kind}"
+    found = simulation.run(partial(run_scene, directory, simulation, SCENES[kind], Survey))
+    return len(found.seen), found.repeats
+
+
+@pytest.fixture(autouse=True)
+def skip_needless_fault(kind, fault, number, tmp_path_factory):
+    if number != DRAWN:
+        count, repeats = survey(kind, tmp_path_factory.getbasetemp())
+        if number > count:
+            pytest.skip(f"{kind} has {count} commands")
+        if (fault, number) in repeats:
+            pytest.skip(f"{fault} would repeat another fault")
 
 
 def cases():
-    for kind in (kind for kind in SCENES if kind not in WITHOUT_COMMANDS):
-        drawn = [Random(f"{kind} {SEED}").choice(FAULTS)]
-        yield from ((str(kind), fault) for fault in (FAULTS if "PROVD_COMMANDS" in os.environ else drawn))
+    ends = os.environ.get("PROVD_COMMANDS", "").replace("-", " ").split()
+    for kind in (str(kind) for kind in SCENES if kind not in WITHOUT_COMMANDS):
+        if ends:
+            numbers = range(int(ends[0]), int(ends[-1]) + 1)
+            yield from ((kind, fault, number) for number in numbers for fault in FAULTS)
+        else:
+            yield kind, Random(f"{kind} {SEED}").choice(FAULTS), DRAWN
 
 
-@pytest.mark.parametrize(("kind", "fault"), list(cases()))
-async def test_a_broken_command_keeps_the_invariants(tmp_path, simulation, monkeypatch, kind, fault):
+@pytest.mark.parametrize(("kind", "fault", "number"), list(cases()))
+async def test_a_broken_command_keeps_the_invariants(tmp_path, simulation, kind, fault, number):
     async def run(number):
-        return await run_with_fault(
-            tmp_path / str(number), simulation, monkeypatch, SCENES[kind], fault, number
-        )
+        """Return the number of commands, up to the broken one."""
+        make_injector = partial(Injector, fault=fault, number=number)
+        return len((await run_scene(tmp_path / str(number), simulation, SCENES[kind], make_injector)).seen)
 
-    if ends := os.environ.get("PROVD_COMMANDS", "").replace("-", " ").split():
-        for number in range(int(ends[0]), int(ends[-1]) + 1):
-            if await run(number) < number:
-                break
-        return
-    random = Random(f"{kind} {fault} {SEED}")
-    number = 1 + int(random.expovariate(1 / 20))
-    if (count := await run(number)) < number:
+    if number == DRAWN:
+        random = Random(f"{kind} {fault} {SEED}")
+        number = 1 + int(random.expovariate(1 / 20))
+        if (count := await run(number)) == number:
+            return
         number = random.randint(1, count)
-        assert await run(number) == number
+    assert await run(number) == number
