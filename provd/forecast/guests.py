@@ -25,6 +25,7 @@ from provd.domain.rescue.plan import Loss, PlannedGuest, Source, Verdict
 from provd.domain.text.wording import guest_label, listed
 from provd.forecast.aftermath import Aftermath, Left
 from provd.forecast.assumption import Death
+from provd.forecast.uncompressed import UncompressedRoom
 from provd.forecast.unsaved import has_no_data, left_out, unsaved, unused
 from provd.preflight.replacement.backup_listing import list_backups
 from provd.preflight.replacement.backup_search import read_ahead
@@ -51,6 +52,7 @@ class Ways:
     ) -> list[StoredGuest]:
         """`rows` have servers before their clients. If one needs a second start, returns all that stay."""
         stranded, refused, left = {one.vmid: one for one in facts.guests}, [], []
+        uncompressed = UncompressedRoom(self.death.today.witnesses, facts)
         for row in rows:
             moment = self.moment(Way.RESCUE)
             stored, guest = stranded[row.vmid].stored, stranded[row.vmid].guest
@@ -66,9 +68,9 @@ class Ways:
                 for copy in (one for one in (guest.replica, guest.backup) if one is not None):
                     self._keep(await _judge(moment, stored, guest, copy, Way.BY_HAND))
                 continue
-            self._missing_in_rescue[row.vmid] = missing_room(
-                facts, stored, guest.backup, row.target, row.storages
-            )
+            for_copies = missing_room(facts, stored, guest.backup, row.target, row.storages)
+            shortages = filter(None, (for_copies, await uncompressed.missing(stored, row)))
+            self._missing_in_rescue[row.vmid] = max(shortages, key=lambda room: room.is_known, default=None)
             found = await _judge(moment, stored, guest, _copy_of(row, guest), Way.RESCUE)
             self._keep(_as_planned(found, row, guest) if found.way is Way.RESCUE else found)
         return [*refused, *left] if refused and not is_last else []

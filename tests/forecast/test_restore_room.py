@@ -6,6 +6,7 @@ from attrs import evolve
 from forecast import test_ways_back
 from preflight import test_fates
 from preflight.test_replacement import dead
+from provd.domain.cluster.cluster import Guest
 from provd.domain.forecast.gaps import gaps_of
 from provd.preflight.replacement.checks import run_replacement_checks
 
@@ -33,6 +34,26 @@ async def test_the_forecast_names_a_temporary_copy_that_is_needed_and_too_large(
     lab._answer("storagenas", STATUS)
     gaps = [gap for gap in gaps_of([await lab.look()]) if gap.name == "restore room"]
     assert [(gap.severity, SHORTAGE in gap.message) for gap in gaps] == [("obstacle", True)] * is_short
+
+
+@pytest.mark.parametrize(
+    ("zfs", "expected"),
+    [
+        (f"printf 'tank/subvol-100-disk-0\\t{700 << 30}\\n'", []),
+        (f"printf 'tank/subvol-100-disk-0\\t{900 << 30}\\n'", [("obstacle", "lacks up to 152 GiB on")]),
+        ("exit 1", [("note", "could not read how large rootfs")]),
+    ],
+)
+async def test_the_forecast_counts_the_files_of_a_container_that_leaves_zfs_uncompressed(lab, zfs, expected):
+    lab.storages["tank"]["nodes"] = "pve3"
+    listed = Guest(vmid=100, kind="lxc", node="pve3", name="ct100", status="running")
+    lab._add(listed, "hostname: ct100\nrootfs: tank:subvol-100-disk-0,size=400G\n")
+    lab.back_up(100, "nas", 1)
+    lab.nodes["pve3"].program("zfs", f'case "$*" in *logicalreferenced) {zfs};; esac')
+    [*_, dead_machine] = (await lab.look()).scenarios
+    found = [effect for effect in dead_machine.obstacles if effect.name == "restore room"]
+    assert [effect.severity for effect in found] == [severity for severity, _ in expected]
+    assert all(words in effect.message for effect, (_, words) in zip(found, expected, strict=True))
 
 
 @pytest.mark.parametrize(("status", "words"), [(STATUS, SHORTAGE), ([], "free space is unknown")])

@@ -25,7 +25,7 @@ def zfs(machine: Machine, words: list[str]) -> int:
         raise Refused(f"cannot open '{words[-1]}': dataset does not exist")
     for storage in pools:
         for row in _rows(state, node, storage):
-            if "@" in str(row["name"]) or words[words.index("-t") + 1] != "snapshot":
+            if ("snapshot" if "@" in str(row["name"]) else "filesystem") in words[words.index("-t") + 1]:
                 print(*(row[column] for column in columns), sep="\t")
     return 0
 
@@ -36,7 +36,8 @@ def _rows(state: ClusterState, node: str, storage: Storage) -> Iterator[dict[str
         name, written = _dataset(storage, volume), volume.size
         if volume.snapshots and volume.data == (volume.snapshot_data or f"data of {volume.volid}"):
             written = 0
-        yield {"name": name, "guid": 1, "written": written, "used": volume.size}
+        logical = volume.logical_bytes or volume.size // 2
+        yield {"name": name, "guid": 1, "written": written, "used": volume.size, "logicalreferenced": logical}
         for job, at in sorted(volume.snapshots.items(), key=lambda snapshot: snapshot[1]):
             guid = zlib.crc32(f"{job} {at}".encode())
             yield {"name": f"{name}@__replicate_{job}_{int(at)}__", "guid": guid, "written": 4096, "used": 0}

@@ -106,7 +106,9 @@ case "$*" in
 esac
 """
 _ZFS = """\
-case "$*" in "list "*"snapshot "* | "rename "*@*) exec "$PROVD_ROOT/usr/local/bin/zfs-snapshots" "$@";; esac
+case "$*" in "list "*"snapshot "* | "list "*logicalreferenced | "rename "*@*)
+    exec "$PROVD_ROOT/usr/local/bin/zfs-snapshots" "$@";;
+esac
 case "$*" in "get "*encryption*) printf 'encryption\\toff\\n';; esac
 """
 _VGS = """\

@@ -67,6 +67,8 @@ listed="$(zfs list -H -t snapshot -o name)" || exit
 printf '%s\\n' "$listed" | grep -F @__replicate_ || :
 """
 
+_LOGICAL_SIZES = "zfs list -Hp -t filesystem -o name,logicalreferenced"
+
 _ABSENT = files(__package__).joinpath("absent.sh").read_text()
 _DIRECTORY = files(__package__).joinpath("directory.sh").read_text()
 
@@ -240,6 +242,12 @@ async def read_replicas(run: Run) -> Mapping[str, datetime]:
     listed = re.findall(r"(.+)@__replicate_[0-9-]+_([0-9]{1,10})__", await output_of(run, shell(_REPLICAS)))
     listed.sort(key=lambda one: int(one[1]))
     return {volume: datetime.fromtimestamp(int(seconds), UTC) for volume, seconds in listed}
+
+
+async def read_logical_sizes(run: Run) -> Mapping[str, int]:
+    """Return the uncompressed bytes in each ZFS file system of the node, without its snapshots."""
+    listed = re.findall(r"(?m)^(.+)\t([0-9]{1,20})$", await output_of(run, shell(_LOGICAL_SIZES)))
+    return {dataset: int(count) for dataset, count in listed}
 
 
 async def output_of(run: Run, command: str) -> str:
