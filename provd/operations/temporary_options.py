@@ -6,9 +6,10 @@ from datetime import timedelta
 import trio
 
 from provd.cluster.changes import ClusterAdmin
+from provd.cluster.final_backup.commands import read_left_options
 from provd.cluster.operation_context import OperationContext
 from provd.cluster.replace import moves, remains
-from provd.domain.cluster.temporary_options import TemporaryOption
+from provd.domain.cluster.temporary_options import UNRECORDED, TemporaryOption
 from provd.domain.duties import Duty
 from provd.domain.errors import ClusterFailed
 from provd.store.cluster import temporary_options
@@ -42,6 +43,8 @@ async def undo(fleet: Fleet, admin: ClusterAdmin, vmid: int) -> None:
     if not (options := fleet.store.read(temporary_options.by_guest).get(vmid)):
         return
     with trio.move_on_after(UNDO_SECONDS) as waiting:
+        if any(option.key == UNRECORDED for option in options):
+            options = [*await read_left_options(admin.run, vmid), *options]
         for guest in await remains.read_guests(admin.run, "", [vmid]):
             await _undo_in(admin, guest, options)
     if waiting.cancelled_caught:

@@ -105,6 +105,21 @@ def _changes(guest: StoredGuest, keys: Collection[str]) -> Iterator[str]:
         yield from (f"{option.key}: {line}", f"{option.key}: {option.applied_to(line)}")
 
 
+async def read_left_options(run: Run, vmid: int) -> list[TemporaryOption]:
+    """Return the options that an interrupted backup has set, as its file of changes in /etc/pve has them."""
+    lines = (await output_of(run, shell(_SCRIPT, "changes", str(vmid)))).splitlines()
+    return [
+        TemporaryOption(own.partition(":")[0], "backup", value, _backup_option(own))
+        for own, changed in zip(lines[::2], lines[1::2], strict=False)
+        if (value := _backup_option(changed)) is not None
+    ]
+
+
+def _backup_option(line: str) -> str | None:
+    found = re.search(r"[ ,]backup=([^,]*)", line)
+    return found[1] if found else None
+
+
 async def require_complete(run: Run, guest: StoredGuest, keys: Collection[str], volume: str) -> None:
     """On any node that has its storage. It opens the backup as a restore does."""
     listed = await backups.read_backups(run, volume.partition(":")[0], [guest.vmid])

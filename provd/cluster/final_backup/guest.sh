@@ -70,6 +70,9 @@ if [ "$verb" = exclusions ]; then
     ! has_exclusions || echo yes
     exit 0
 fi
+if [ "$verb" = changes ]; then # VMID, on any node. Prints the file of changes that a dead node has left.
+    exec find "$r/etc/pve/nodes/" -mindepth 3 -maxdepth 3 -name "$1.conf.before-backup" -exec cat {} +
+fi
 if [ "$verb" = read ]; then # VOLUME, on any node. vzdump does not flush the file, so it may only be in memory.
     file="$(pvesm path "$1")" && sync -- "$file" || exit
     dd if="$file" iflag=nocache count=0 2>/dev/null

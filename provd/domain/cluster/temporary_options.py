@@ -2,6 +2,9 @@
 
 from attrs import frozen
 
+UNRECORDED = "a volume"
+"""The key of an option that 0.7.0 may have set. Only the undo of its final backup in /etc/pve names them."""
+
 
 @frozen
 class TemporaryOption:
