@@ -30,7 +30,11 @@ _BUSY = "can't lock file"
 async def set_enabled(admin: ClusterAdmin, jobs: Sequence[str], *, enabled: bool, avoid: str) -> None:
     """Raises `ClusterFailed`."""
     if jobs:
-        await admin.run(shell(_SWITCH, "enable" if enabled else "disable", *jobs), avoid=avoid)
+        await admin.run(switch_command(jobs, enabled=enabled), avoid=avoid)
+
+
+def switch_command(jobs: Sequence[str], *, enabled: bool) -> str:
+    return shell(_SWITCH, "enable" if enabled else "disable", *jobs)
 
 
 async def synchronize(admin: ClusterAdmin, job: ReplicationJob) -> None:

@@ -11,6 +11,7 @@ from provd.cluster.going_home.rename import rename_command
 from provd.cluster.leave.commands import migrate_command
 from provd.cluster.replace.moves import take_over_command
 from provd.cluster.replace.remains import read_storages
+from provd.cluster.replication import switch_command
 from provd.cluster.status.survey import read_jobs_without_run
 from provd.domain.rescue.names import dated
 from provd.domain.rescue.replication import PausedJob
@@ -40,7 +41,7 @@ async def test_a_renamed_volume_outlives_each_job_and_migration(pve, scratch):
     assert (await read_datasets(one.run, pool, vmid))[kept].replication_snapshots == []
     job = PausedJob(id=job_id, target=one.name, was_enabled=False, options=options)
     await two.output(commands.create_job_command(job))
-    await two.output(commands.enable_job_command(job_id))
+    await two.output(switch_command([job_id], enabled=True))
     assert await commands.read_job_options(one.run, job_id) == options
     await two.output(f"pvesr run --id {job_id}")
     await two.output(migrate_command(await scratch.guest(), one.name, shutdown=None))

@@ -90,10 +90,6 @@ def remove_job_command(job: str) -> str:
     return shell('pvesr delete "$@"', job, "--force", "1")
 
 
-def enable_job_command(job: str) -> str:
-    return shell('pvesr enable "$1"', job)
-
-
 def create_job_command(job: PausedJob) -> str:
     options = [f"{key}={value}" for key, value in job.options] + ([] if job.was_enabled else ["--disable=1"])
     return shell('pvesr create-local-job "$@"', job.id, job.target, *options)

@@ -18,7 +18,7 @@ from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.rescue.replication import PausedJob, PausedReplication
-from provd.operations.old_volumes.volumes import GuestVolumes, host_of, run_on_node
+from provd.operations.old_volumes.volumes import GuestVolumes, host_of, register_advice, run_on_node
 from provd.preflight.going_home.belongings import is_same_guest
 from provd.preflight.replacement.witnesses import ClusterView
 from provd.store import hosts, leftovers
@@ -66,6 +66,25 @@ class ReplicationGuard:
     async def check_jobs(self, view: ClusterView, *, to_online_nodes: bool = False) -> None:
         """Pause each job that may point at newer data, whoever has moved its guest."""
         jobs = [job for job in view.jobs or () if not job.removing]
+        suspects, errors = await self._find_suspects(view, jobs, to_online_nodes=to_online_nodes)
+        for vmid in sorted({job.guest for job in jobs}):
+            own = [job for job in view.jobs_of(vmid) if job.id in suspects]
+            is_urgent = any(job.target not in view.online or _will_turn(view, job) for job in own)
+            try:
+                await self._adopt(vmid)
+                if to_online_nodes or is_urgent:
+                    await self._pause_suspects(view, own)
+                if self._to_remove(view, vmid):
+                    await self.remove_jobs(vmid)
+            except (ClusterFailed, SshFailed) as exc:
+                errors.append(f"guest {vmid}: {exc}")
+        if errors:
+            raise ClusterFailed("; ".join(errors))
+
+    async def _find_suspects(
+        self, view: ClusterView, jobs: Sequence[ReplicationJob], *, to_online_nodes: bool
+    ) -> tuple[set[str], list[str]]:
+        """Return the jobs that HA will turn around or that have had no run yet, and the failed readings."""
         suspects, errors = {job.id for job in jobs if _will_turn(view, job)}, []
         self._resumed.difference_update([ends for ends in self._resumed if ends[2] not in view.online])
         asked = {job.guest for job in jobs if to_online_nodes or job.target not in view.online}
@@ -79,20 +98,7 @@ class ReplicationGuard:
                 is_new = runs_now[job.id] or (job.id, job.source, job.target) in self._resumed
                 if job.target not in view.online or not is_new:
                     suspects.add(job.id)
-        for vmid in sorted({job.guest for job in jobs}):
-            own = [job for job in view.jobs_of(vmid) if job.id in suspects]
-            try:
-                await self._adopt(view, vmid)
-                if to_online_nodes or any(
-                    job.target not in view.online or _will_turn(view, job) for job in own
-                ):
-                    await self._pause_suspects(view, own)
-                if self._to_remove(view, vmid):
-                    await self.remove_jobs(vmid)
-            except (ClusterFailed, SshFailed) as exc:
-                errors.append(f"guest {vmid}: {exc}")
-        if errors:
-            raise ClusterFailed("; ".join(errors))
+        return suspects, errors
 
     async def remove_jobs(self, vmid: int) -> None:
         """Remove the paused jobs of a guest that can migrate, because that also runs a disabled job.
@@ -124,7 +130,7 @@ class ReplicationGuard:
 
     async def take_over(self, host: Host, guest: StoredGuest, job: PausedJob, former_node: str) -> None:
         """Add a job that a return of 0.7.0 has removed to those that `resume` puts back."""
-        await self._adopt(await ClusterView.read(self.admin), guest.vmid)
+        await self._adopt(guest.vmid)
 
         def save(change: Change) -> None:
             _record_pause(host, guest, (), change)
@@ -141,7 +147,7 @@ class ReplicationGuard:
         """
         if vmid not in self.fleet.store.read(unprotected):
             return {}
-        await self._adopt(await ClusterView.read(self.admin), vmid)
+        await self._adopt(vmid)
         errors = await self._resume(vmid)
         await self.remove_jobs(vmid)
         return errors
@@ -200,11 +206,13 @@ class ReplicationGuard:
         job = next((job for job in paused.jobs if job.target == target), None) if paused else None
         if paused is None or guest is None or job is None:
             return ""
+        # A job that still exists has to wait too: a migration runs it even if it is disabled.
+        if reason := await volumes.why_no_job(target):
+            return reason
         existing = next((other for other in view.jobs_of(guest.vmid) if other.id == job.id), None)
         if existing is None or (existing.disabled and job.was_enabled):
-            if reason := await volumes.why_no_job(target):
-                return reason
-            command = commands.enable_job_command(job.id) if existing else commands.create_job_command(job)
+            enable = replication.switch_command([job.id], enabled=True)
+            command = enable if existing else commands.create_job_command(job)
             await remains.output_of(run_on_node(self.admin, guest.node), command)
             await self._note(target, f"the replication job {job.id} to {target} is back")
         self._resumed.add((job.id, guest.node, target))
@@ -212,22 +220,27 @@ class ReplicationGuard:
         return ""
 
     async def _pause_suspects(self, view: ClusterView, jobs: Sequence[ReplicationJob]) -> None:
-        """The jobs are of one guest. The unfinished step goes to an offline host, if they have one."""
+        """Pause jobs of one guest. The unfinished step goes to one of their hosts, at best an offline one."""
         paused = self._paused(jobs[0].guest) if jobs else None
         jobs = [job for job in jobs if not (job.disabled and paused and paused.job(job.id))]
+        if not jobs or (guest := await self._guest(view, jobs[0].guest)) is None:
+            return
         ends = [job.source for job in jobs if _will_turn(view, job)]
         ends += [node for job in jobs for node in (job.target, job.source)]
-        for node in sorted(ends, key=lambda node: node in view.online):
+        for node in (*sorted(ends, key=lambda node: node in view.online), *view.online):
             if host := self.fleet.store.read(partial(host_of, node=node)):
-                if guest := await self._guest(view, jobs[0].guest):
-                    await self.pause(host, guest, [job.id for job in jobs])
+                await self.pause(host, guest, [job.id for job in jobs])
                 return
+        raise ClusterFailed(f"provd cannot pause the job {jobs[0].id}: {register_advice(jobs[0].target)}")
 
-    async def _adopt(self, view: ClusterView, vmid: int) -> None:
+    async def _adopt(self, vmid: int) -> None:
         """Until 0.7.0, provd disabled the jobs of a guest with an unfinished step, but without a record."""
         async with self._locks[vmid]:
             listed_on = self.fleet.store.read(partial(_listed_on, vmid=vmid))
-            if listed_on and self._paused(vmid) is None and (guest := await self._guest(view, vmid)):
+            if not listed_on or self._paused(vmid) is not None:
+                return
+            view = await ClusterView.read(self.admin)
+            if guest := await self._guest(view, vmid):
                 jobs = [evolve(job, disabled=False) for job in view.jobs_of(vmid) if job.disabled]
                 await self.fleet.change(partial(_record_pause, listed_on[0], guest, jobs))
 

@@ -19,6 +19,7 @@ from provd.domain.hosts import Host
 from provd.domain.rescue.home import OldVolume, RescuedGuest, Spare
 from provd.domain.rescue.names import dated, is_dated, is_template, without_base
 from provd.domain.rescue.replication import Dataset
+from provd.domain.text.wording import size
 from provd.operations.going_home.record import save_look
 from provd.preflight.going_home.belongings import Home
 from provd.preflight.going_home.look import look_at
@@ -32,6 +33,10 @@ COMMAND_SECONDS = 180.0
 
 def host_of(db: Db, node: str) -> Host | None:
     return next((host for host in hosts.everyone(db) if host.hostname == node.lower()), None)
+
+
+def register_advice(node: str) -> str:
+    return f"run `provd cluster import`, so that provd knows {node}"
 
 
 def run_on_node(admin: ClusterAdmin, node: str) -> Run:
@@ -73,7 +78,7 @@ class GuestVolumes:
         found = [] if unique.isdisjoint(copies) else copies  # The disks of one moment belong together.
         if host is None:
             if found:
-                raise ClusterFailed(f"{node} has the old volume {found[0]}: register that node in provd")
+                raise ClusterFailed(f"{node} has the old volume {found[0]}: {register_advice(node)}")
             return
         unchanged = (datasets.keys() - unique - {*found}) & self._replicated
         kept_moments = {
@@ -117,7 +122,7 @@ class GuestVolumes:
             needed = sum(own[name].used for name in (self._replicated & own.keys()) - copies.keys())
             if needed > await read_room(self._on(target), storage):
                 return (
-                    f"the storage {storage} on {target} lacks {needed / 2**30:.1f} GiB for a new replica. "
+                    f"the storage {storage} on {target} lacks {size(needed)} for a new replica. "
                     f"`provd host volumes {target.lower()}` lists its old volumes"
                 )
         return ""

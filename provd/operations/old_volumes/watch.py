@@ -105,7 +105,9 @@ class OldVolumeWatch:
     def _excuse(self, guest: str) -> str:
         """An operation can still need a replica under its name."""
         nodes = self._store.read_cached(unprotected).get(int(guest), set())
-        if any(operation.hostname in nodes for operation in self._store.read_cached(operations.active)):
+        paused = self.guard.admin.paused_replication.get(int(guest))
+        ends = nodes.union(map(str.lower, paused.nodes if paused else ()))
+        if any(operation.hostname in ends for operation in self._store.read_cached(operations.active)):
             self._visited.pop(guest, None)
             return "an operation runs on a node that has its volumes"
         is_offline = nodes and all(member_excuse(self._store, node) for node in nodes)

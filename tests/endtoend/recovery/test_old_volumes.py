@@ -92,6 +92,11 @@ class Replicated:
         unfinished = partial(self.world.call, "GET", f"{HOST}/leftovers")
         await self.world.when(unfinished, lambda found: not found["leftovers"])
 
+    async def until_unfinished(self, pattern):
+        unfinished = partial(self.world.call, "GET", f"{HOST}/leftovers")
+        found = await self.world.when(unfinished, lambda found: re.search(pattern, str(found)))
+        return re.search(pattern, str(found))
+
     async def use_old(self):
         await self.provd("host volumes pve3 --use-old 100 -y --wait")
         assert (self.data, self.guest.status) == ("newest", "running")
@@ -100,7 +105,7 @@ class Replicated:
 
 
 @asynccontextmanager
-async def replicated(directory):
+async def replicated(directory, *, others=(1, 2)):
     async with open_world(directory, members=2, trusted=True) as world:
         lab = Replicated(
             world, world.member_machine(3, disks=gpu_node("02:00:00:00:01:03", "127.0.0.1").disks)
@@ -125,7 +130,7 @@ async def replicated(directory):
                 contents.describe(state)
         await world.start()
         await world.register_member(lab.machine)
-        for number in (1, 2):
+        for number in others:
             await world.register(world.machine(number + 10), hostname=f"pve{number}")
         await world.power_on_member(lab.machine)
         yield lab
@@ -238,13 +243,56 @@ async def test_a_job_waits_for_room_beside_the_old_volume(tmp_path):
         with lab.world.cluster.edit() as state:
             contents.storage_of(state, DISK).free["pve3"] = 1 << 20
         await lab.world.power_on_member(lab.machine)
-        unfinished = partial(lab.world.call, "GET", f"{HOST}/leftovers")
-        await lab.world.when(unfinished, lambda found: "lacks 1.0 GiB for a new replica" in str(found))
+        await lab.until_unfinished("lacks 1 GiB for a new replica")
         assert lab.targets == {"pve1": True}
         with lab.world.cluster.edit() as state:
             contents.storage_of(state, DISK).free.clear()
         await lab.provd("host return pve3 -y --wait")
         assert lab.targets == {"pve1": True, "pve2": True}
+
+
+@pytest.mark.simulated
+async def test_no_job_points_at_an_old_volume_that_keeps_its_name_until_the_owner_frees_it(tmp_path):
+    """Another guest names the volume. The job was disabled by the owner, so provd has nothing to enable."""
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+            state.guests.append(Guest(vmid=200, node="pve3", status="stopped", config={"unused0": DISK}))
+            state.replication[1].disable = True
+        await lab.die()
+        await lab.until_targets(pve1=False, pve2=False)
+        await lab.world.stop()
+        lab.take_over("pve2")
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.clear()
+        await lab.world.power_on_member(lab.machine)
+        await lab.world.start()
+        advice = await lab.until_unfinished(r"`(pvesm free [^`]+)` on (pve\d)")
+        await lab.until_targets(pve1=True)
+        lab.run_jobs()
+        lab.world.judge.data.accept_loss(100)
+        assert run_program(lab.world.cluster.machine_root(advice[2]), *advice[1].split()) == 0
+        await lab.until_targets(pve1=True, pve3=False)
+        lab.migrate("pve3")
+        assert lab.data == "after the rescue"
+
+
+@pytest.mark.simulated
+async def test_nodes_that_are_no_hosts_keep_their_newer_data_too(tmp_path):
+    async with replicated(tmp_path, others=()) as lab:
+        lab.migrate("pve1")
+        lab.write("newest")
+        await lab.world.member_down("pve1")
+        assert run_program(lab.machine.root, "pvesr", "delete", "100-0", "--force", "1") == 0
+        lab.take_over("pve2")
+        await lab.until_targets()
+        await lab.world.member_up("pve1")
+        advice = await lab.until_unfinished(r"run `provd ([^`]+)`")
+        lab.run_jobs()
+        await lab.provd(advice[1])
+        await lab.until_targets(pve1=True)
+        lab.run_jobs()
+        assert "vm-100-disk-0" in await lab.provd("host volumes pve1")
 
 
 async def test_the_old_volume_is_offered_if_the_second_node_dies_too(tmp_path):
