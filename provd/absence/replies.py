@@ -1,14 +1,14 @@
 """Runs votes.sh and view.sh on a member, and parses what they print. Errors are `ClusterFailed`."""
 
 import re
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from importlib.resources import files
-from types import MappingProxyType
 
 from attrs import frozen
 
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.roles import FUNCTIONS
+from provd.cluster.storage.layout import Mount, NodeLayout
 from provd.domain.errors import ClusterFailed
 from provd.system.ssh import Completed
 from provd.updates.replies import named_facts
@@ -31,30 +31,13 @@ class Votes:
     """The first ones on the way there."""
 
 
-@frozen
-class Mount:
-    source: str
-    type: str = ""
-    address: str = ""
-    """That of its file server."""
-
-
 @frozen(kw_only=True)
-class NodeView:
-    """Where things are as one node sees them. All names are untrusted text."""
+class NodeView(NodeLayout):
+    """What a running node reports."""
 
     runs_ceph: bool = False
-    addresses: frozenset[str] = frozenset()
-    neighbours: Mapping[str, str] = MappingProxyType({})
-    """MAC addresses by IP address."""
-    hosts: Mapping[str, frozenset[str]] = MappingProxyType({})
-    """The addresses of the names that it can resolve."""
-    paths: Mapping[str, str] = MappingProxyType({})
-    """The paths, shares, datastores and mappings that it was asked for, each as a path without links."""
     existing: frozenset[str] = frozenset()
-    """Those of them that exist."""
-    mounts: Mapping[str, Mount] = MappingProxyType({})
-    """By mount point."""
+    """Those of its `paths` that exist."""
 
 
 def votes_command() -> str:

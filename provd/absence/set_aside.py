@@ -139,7 +139,7 @@ def _is_lost(places: Places, copy: Copy) -> bool:
     # A guest that provd has restored or started from a replica can have lost disks that its copy has.
     if not any(vmid == copy.vmid for _, vmid in places.facts.away.set_aside):
         pools = [one for one in pools if one.id in used] or pools
-    return not pools or any(places.is_lost(places.of_pool(one)) for one in pools)
+    return not pools or any(places.is_lost(places.of_own_volume(one.id)) for one in pools)
 
 
 def _named(copies: Sequence[Copy]) -> str:

@@ -10,6 +10,9 @@ from attrs import asdict, evolve, frozen
 from provd.cluster.replace.backups import ListedBackup
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest, read_replicas
 from provd.cluster.status.guest_config import Volume
+from provd.cluster.storage.layout import ClusterLayout
+from provd.cluster.storage.location import Location, backups_in
+from provd.cluster.storage.survival import Loss, Survival, survives
 from provd.domain.cluster.fates import Place
 from provd.domain.forecast.marks import EXCLUDE_PATH
 from provd.domain.forecast.result import Failure, GuestForecast, Origin, VolumeForecast, Way
@@ -22,7 +25,7 @@ from provd.preflight.rescue.sources import boot_disk
 CEPH_NODES = 3
 """With fewer, Ceph stops when one fails."""
 
-_OF_PLACE = {Place.SYSTEM_DISK: Origin.NOTHING, Place.DATA_DISK: Origin.DATA_DISK}
+_ON_THE_NODE = {Survival.NO: Origin.NOTHING, Survival.YES: Origin.DATA_DISK}
 
 
 @frozen
@@ -60,6 +63,16 @@ class Aftermath(FateReader):
         )
         return cls(**asdict(assumed, recurse=False), death=death, failure=failure, way=way, known=known)
 
+    @property
+    def layout(self) -> ClusterLayout:
+        return self.death.today.layout
+
+    @property
+    def loss(self) -> Loss:
+        return Loss(
+            node=self.node, is_whole_machine=self.failure is Failure.MACHINE, guests=self.death.stricken
+        )
+
     async def backups_on(
         self, storage: str, nodes: Sequence[str], guest: StoredGuest
     ) -> Sequence[ListedBackup] | NoAnswer:
@@ -67,7 +80,7 @@ class Aftermath(FateReader):
         listed = await super().backups_on(storage, nodes, guest)
         if not nodes or not listed:
             return listed
-        if (left := await self.left_of(storage, nodes[0])).origin is Origin.NOTHING:
+        if (left := await self.left_of(backups_in(storage), nodes[0])).origin is Origin.NOTHING:
             return []
         if isinstance(listed, NoAnswer):
             return listed
@@ -75,7 +88,7 @@ class Aftermath(FateReader):
             return NoAnswer(f"provd cannot tell whether {storage} survives")
         return [one for one in listed if left.data_at is None or one.at < left.data_at]
 
-    async def _locate(self, home: str, volume: Volume) -> Located:
+    async def _look_for(self, home: str, volume: Volume) -> Located:
         if reason := self.outage.why_dead(volume.name, home):
             return Place.UNREACHABLE, reason
         left = await self.left_of(volume.name, home)
@@ -83,7 +96,7 @@ class Aftermath(FateReader):
             return Place.SYSTEM_DISK, ""
         if left.origin is Origin.UNKNOWN:
             return Place.UNKNOWN, ""
-        return await super()._locate(home, volume)
+        return await super()._look_for(home, volume)
 
     async def _missing_paths(self, guest: StoredGuest) -> list[str]:
         """Return none, because today's system cannot tell what its successor would lack."""
@@ -91,22 +104,23 @@ class Aftermath(FateReader):
 
     async def left_of(self, place: str, node: str) -> Left:
         """For a storage, a volume, or a path of `node`."""
-        storage = self.storages.get(place.partition(":")[0])
-        if (server := self.server_of(place, node)) is not None:
+        storage, location = self.storages.get(place.partition(":")[0]), self.locate(place, node)
+        survival = survives(location, self.loss)
+        if survival is Survival.WITH_GUEST:
+            server = self.death.stricken[location.guests[0]]
             each = [self._on_server(server, one) for one in self.holders(server, place)]
             worst = max((one.origin for one in each), key=list(Origin).index, default=Origin.NOTHING)
             return Left(worst, min((one.data_at for one in each if one.data_at), default=None))
-        if self.death.is_server_of(place, node):
-            return self._on_node(self.dead.place_of_path(storage.export) if storage else Place.UNKNOWN)
-        if storage is not None and self._may_stop(storage):
-            return Left(Origin.UNKNOWN)
-        if node != self.node or await self._is_elsewhere(place, storage):
-            return Left(Origin.SHARED)
-        if await self.absent_share(place, node):
-            return Left(Origin.UNKNOWN)
-        return self._on_node(
-            self.dead.place_of_storage(storage) if storage else self.dead.place_of_path(place)
-        )
+        if location.exported_by != self.node.lower():
+            if self._may_stop(storage, location):
+                return Left(Origin.UNKNOWN)
+            # The running node can know better than its saved settings.
+            if node != self.node or await self._is_elsewhere(place, storage, location):
+                return Left(Origin.SHARED)
+            if location.share:  # It is not mounted.
+                return Left(Origin.UNKNOWN)
+        is_on_node = location.node == self.node.lower()
+        return Left(_ON_THE_NODE.get(survival, Origin.UNKNOWN) if is_on_node else Origin.SHARED)
 
     async def in_replica(self, volume: Volume, node: str) -> Left:
         datasets = await self.witnesses.ask([node], read_replicas)
@@ -117,12 +131,8 @@ class Aftermath(FateReader):
 
     async def absent_share(self, place: str, node: str) -> str:
         """The mount point of the share on which it should be, if that does not answer or is not mounted."""
-        storage = self.storages.get(place.partition(":")[0])
-        path = storage.path if storage is not None and storage.is_directory else place
-        mounts = [one.path for one in self.servers.services if one.node == node.lower()]
-        mounts += [one.path for one in self.storages.values() if one.server and one.is_on(node)]
-        share = max((one for one in mounts if one and PurePosixPath(path).is_relative_to(one)), default="")
-        return share if share and not await self.is_remote([node], path) else ""
+        share = self.locate(place, node).share
+        return share if share and not await self.is_remote([node], self._directory_of(place, share)) else ""
 
     async def may_stay_silent(self, storage: str, node: str) -> bool:
         """A server that lacks its data may not serve. No plan restores a disk that it cannot look for."""
@@ -130,12 +140,13 @@ class Aftermath(FateReader):
             return False
         if self.server_of(storage, node) is not None:
             return (await self.left_of(storage, node)).origin in (Origin.UNKNOWN, Origin.NOTHING)
-        return self._may_stop(self.storages[storage])
+        return self._may_stop(self.storages[storage], self.locate(storage, node))
 
     def server_of(self, place: str, node: str) -> StoredGuest | None:
         """The guest that serves it, if that stops."""
-        serving = [self.death.stricken.get(one.vmid) for one in self.outage.serving(place, node)]
-        return serving[0] if serving and all(serving) else None
+        location = self.locate(place, node)
+        is_served = survives(location, self.loss) is Survival.WITH_GUEST
+        return self.death.stricken[location.guests[0]] if is_served else None
 
     def holders(self, server: StoredGuest, place: str) -> list[VolumeForecast]:
         """The volumes in which it keeps what it serves. Unless an export tells, all but its system count."""
@@ -162,19 +173,11 @@ class Aftermath(FateReader):
             return Left(Origin.DATA_DISK)
         return Left(volume.origin, volume.data_at)
 
-    def _on_node(self, place: Place) -> Left:
-        return Left(
-            Origin.NOTHING if self.failure is Failure.MACHINE else _OF_PLACE.get(place, Origin.UNKNOWN)
-        )
-
-    def _may_stop(self, storage: StorageDefinition) -> bool:
-        """For a shared storage that does not name its server."""
-        if storage.type == "lvm" and storage.shared and not storage.base:
-            targets = (one.storage for one in self.storages.values() if one.type == "iscsi")
-            return any(
-                self.server_of(one, self.node) or self.death.is_server_of(one, self.node) for one in targets
-            )
-        return storage.type in ("rbd", "cephfs") and self._may_stop_ceph()
+    def _may_stop(self, storage: StorageDefinition | None, location: Location) -> bool:
+        """Whether a shared storage that does not name its server may need the node."""
+        if location.targets:
+            return survives(Location(targets=location.targets), self.loss) is not Survival.YES
+        return storage is not None and storage.type in ("rbd", "cephfs") and self._may_stop_ceph()
 
     def _may_stop_ceph(self) -> bool:
         nodes = self.death.survey.ceph_nodes
@@ -182,17 +185,19 @@ class Aftermath(FateReader):
             return True
         return self.node in nodes and len(nodes & {self.node, *self.death.survivors}) < CEPH_NODES
 
-    async def _is_elsewhere(self, place: str, storage: StorageDefinition | None) -> bool:
+    def _directory_of(self, place: str, share: str) -> str:
+        """Return the path whose file system tells whether the place is on this share, or on any."""
+        storage = self.storages.get(place.partition(":")[0])
+        return place if storage is None else max(storage.path, share, key=len)
+
+    async def _is_elsewhere(self, place: str, storage: StorageDefinition | None, location: Location) -> bool:
         """Only another node can tell a disk of a SAN from a local one."""
         if storage is None or storage.is_directory:
-            path = place if storage is None else storage.path
-            return (
-                path.startswith("/")
-                and not path.startswith("/dev/")
-                and await self.is_remote([self.node], path)
-            )
+            path = self._directory_of(place, location.share)
+            is_file = path.startswith("/") and not path.startswith("/dev/")
+            return is_file and await self.is_remote([self.node], path)
         if not storage.is_shared or not storage.is_only_marked or storage.base:
             return storage.is_shared
         survivors = evolve(self, view=ClusterView.of(self.death.afterwards))
-        found, _ = await survivors._locate_shared(storage, Volume("", place, 0, shared=True))
+        found, _ = await survivors._look_on_shared(storage, Volume("", place, 0, shared=True))
         return found is Place.SHARED

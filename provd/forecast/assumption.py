@@ -13,8 +13,6 @@ from provd.preflight.replacement.guests import FateReader
 from provd.preflight.replacement.outage import Outage
 from provd.preflight.replacement.witnesses import ClusterView
 
-_LOOPBACK = frozenset({"localhost", "127.0.0.1", "::1"})
-
 
 @frozen
 class AssumedOutage(Outage):
@@ -108,14 +106,7 @@ class Death:
 
     def is_server_of(self, place: str, node: str) -> bool:
         """Whether the node itself serves a storage, a volume, or a path of `node`."""
-        name = place.removeprefix("/mnt/pve/").partition("/")[0].partition(":")[0]
-        if (storage := self.today.storages.get(name)) is not None and storage.server in _LOOPBACK:
-            return node == self.node
-        return any(
-            (name and one.storage == name) or one.has_path(place)
-            for one in self._services
-            if not one.path or one.node == node.lower()
-        )
+        return self.today.locate(place, node).exported_by == self.node.lower()
 
     @cached_property
     def _services(self) -> list[Service]:

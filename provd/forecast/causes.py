@@ -8,6 +8,7 @@ from attrs import evolve, frozen
 from provd.cluster.replace.jobs import BackupJob, read_jobs
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
 from provd.cluster.status.guest_config import is_true
+from provd.cluster.storage.location import backups_in
 from provd.domain.cluster.fates import Place
 from provd.domain.forecast.result import (
     BackupPlace,
@@ -127,7 +128,7 @@ class Causes:
             for name in (one.storage for one in jobs if one.enabled):
                 if name in disabled:
                     return Cause(Reason.STORAGE_DISABLED, name)
-                if share := await self._absent_share(name, guest):
+                if share := await self._absent_share(backups_in(name), guest):
                     return Cause(Reason.UNREAD, share)
         jobs = [one for one in jobs if one.storage in safe]
         if job := min(
@@ -182,9 +183,11 @@ class Causes:
             return False
         if guest.node != self.death.node and not self.death.today.storages[storage].is_shared:
             return False  # It would die with the guest's own node.
-        return (await self.ends[Failure.MACHINE].left_of(storage, guest.node)).origin is Origin.SHARED
+        return (
+            await self.ends[Failure.MACHINE].left_of(backups_in(storage), guest.node)
+        ).origin is Origin.SHARED
 
     async def _survives(self, storage: str, node: str, failure: Failure) -> bool:
         end = self.ends[failure]
-        left = await end.left_of(storage, node)
+        left = await end.left_of(backups_in(storage), node)
         return left.origin not in (Origin.UNKNOWN, Origin.NOTHING) and not end.outage.why_dead(storage, node)

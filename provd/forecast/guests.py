@@ -353,7 +353,6 @@ def _notes(
         gone = {
             one.name.partition(":")[0] for one in guest.volumes if not one.is_found
         } & moment.storages.keys()
-        if names := [
-            one for one in gone if moment.dead.place_of_storage(moment.storages[one]) is Place.DATA_DISK
-        ]:
+        own = (name for name in gone if not moment.locate(name, moment.node).share)
+        if names := [name for name in own if moment.saved_place(name, moment.node) is Place.DATA_DISK]:
             yield f"On the new machine, first set up {listed(sorted(names))} again."

@@ -11,7 +11,7 @@ from attrs import evolve
 from fake_root import FakeRoot
 from preflight.test_checks import GOOD, MAC, seen
 from preflight.test_reach import PLAIN, facts_of, system
-from preflight.test_replacement import OLD, SYSTEM, TANK, dead
+from preflight.test_replacement import OLD, SYSTEM, TANK, dead, saved_place
 from provd.cluster.status.machine import Machine
 from provd.config.provisioning import SshSection
 from provd.domain.cluster.cluster import Storage
@@ -216,7 +216,7 @@ def with_data_disk(before, now, disk=TANK):
 def test_a_data_disk_counts_only_if_it_still_has_its_data(before, now, result):
     facts = with_data_disk(before, now)
     path = "/mnt/data/images" if before.mount_point else f"/dev/zvol/{before.label}/disk"
-    place = DeadNode(facts.old, facts.new_disks).place_of_path(path)
+    place = saved_place(DeadNode(facts.old, facts.new_disks), path)
     assert verdict(data_disks(facts)) == result
     assert place is (Place.DATA_DISK if result == "ok" else Place.MISSING_DISK)
 

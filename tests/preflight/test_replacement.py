@@ -6,8 +6,10 @@ from attrs import evolve
 from preflight.test_checks import GOOD, SURVEY, cluster, host
 from provd.cluster.replace.remains import StorageDefinition
 from provd.cluster.status.machine import Machine
+from provd.cluster.storage.location import locate
 from provd.domain.cluster.cluster import HaService
 from provd.domain.cluster.fates import GuestRemains, Place, VolumeFate, fate_of
+from provd.domain.cluster.servers import Servers
 from provd.domain.disks.contents import RUNNING_SYSTEM, ZFS, Content
 from provd.domain.disks.selection import DiskList
 from provd.domain.hosts import Mac
@@ -44,6 +46,10 @@ OLD = with_machine(
 )
 OTHER = Candidate(mac=Mac(NEW_ONE))
 ON, OFF = (SignsOfLife(power=state, driver="IPMI") for state in (PowerState.ON, PowerState.OFF))
+
+
+def saved_place(node, volume, **storages):
+    return node.place_of(locate(volume, "pve3", node.in_cluster("pve3", storages, Servers())), "pve3")
 
 
 def dead(members=None, life=None, candidate=None, **request):
@@ -128,7 +134,7 @@ def test_checks(check, facts, expected):
     ],
 )
 def test_the_place_of_a_storage(storage, new_disks, place):
-    assert DeadNode(OLD, new_disks).place_of_storage(StorageDefinition(storage="it", **storage)) is place
+    assert saved_place(DeadNode(OLD, new_disks), "it", it=StorageDefinition(storage="it", **storage)) is place
 
 
 @pytest.mark.parametrize(

@@ -167,7 +167,8 @@ async def test_an_essential_file_ends_the_attempt(tmp_path, path):
 def test_backups_on_the_system_disk_have_died_with_it(storages, fate):
     guest = {"nodes/pve1/lxc/101.conf": "rootfs: local:101/vm-101-disk-0.raw\n"}
     saved = ClusterFiles(entries({"corosync.conf": "name: pve1\n", STORAGE: storages, **guest}))
-    [found] = saved_fates(saved, "pve1", DeadNode(Settings({})), datetime.now(UTC), Servers())
+    dead = DeadNode(Settings({"provd/mounts": Entry.of("/ /dev/mapper/pve-root\n")}))
+    [found] = saved_fates(saved, "pve1", dead, datetime.now(UTC), Servers())
     assert found.fate == fate
 
 

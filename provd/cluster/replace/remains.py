@@ -134,6 +134,7 @@ class StorageDefinition:
     export: str = ""
     share: str = ""
     datastore: str = ""
+    content_dirs: str = ""
     namespace: str = ""
     encryption_key: str = ""
     """Its fingerprint."""

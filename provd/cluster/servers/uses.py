@@ -35,7 +35,7 @@ def of_node(
     node: str, settings: str, mounts: Iterable[tuple[str, str]] = (), storages: Collection[Storage] = ()
 ) -> list[Service]:
     """`settings` has lines of interfaces, resolv.conf and corosync.conf. A mount is a source and a target."""
-    own = [one for one in storages if not one.nodes or node.lower() in map(str.lower, one.nodes)]
+    own = [one for one in storages if one.is_on(node)]
     found = [
         Service(role=role, host=one) for role, line in _SETTINGS.items() for one in line.findall(settings)
     ]

@@ -243,12 +243,23 @@ class Storage:
     directories: Mapping[str, str] = MappingProxyType({})
     """The directories below `path` that have other names than usual, by content."""
 
+    @property
+    def is_directory(self) -> bool:
+        return self.kind in ("dir", "btrfs") and bool(self.path)
+
+    def is_on(self, node: str) -> bool:
+        return not self.nodes or node.lower() in map(str.lower, self.nodes)
+
     def path_of(self, volume: str) -> str:
         """The file or directory of a volume like `local:100/vm-100-disk-0.qcow2`, on a storage with a path.
 
-        The name of a linked clone begins with that of its base.
+        The name of a linked clone begins with that of its base. `local` is the storage's own directory.
         """
+        if ":" not in volume:
+            return self.path
         *_, folder, file = ["", *volume.partition(":")[2].split("/")]
+        if folder == "backup":
+            return f"{self.path}/{self.directories.get('backup', 'dump')}/{file}".removesuffix("/")
         if folder == "iso":
             return f"{self.path}/{self.directories.get('iso', 'template/iso')}/{file}"
         file = file.removesuffix(".raw") if self.kind == "btrfs" else file

@@ -71,3 +71,8 @@ def family(device: str) -> str:
     """`sd` for /dev/sda. Disks of one family can get each other's names. Empty: it is no kernel name."""
     found = re.fullmatch(f"/dev/(?:{_KERNEL})", device)
     return found[1] or found[2] or found[3] if found else ""
+
+
+def whole_disk(path: str) -> str:
+    """Return the link of the disk for that of a partition, and any other name as it is."""
+    return re.sub(r"-part\d+$", "", path) if path.startswith(BY_ID) else path

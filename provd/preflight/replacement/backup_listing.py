@@ -6,6 +6,7 @@ from attrs import evolve
 
 from provd.cluster.replace import backups, remains
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
+from provd.cluster.storage.location import backups_in
 from provd.domain.cluster.fates import Place
 from provd.preflight.replacement.inquiry import Inquiry
 from provd.preflight.replacement.witnesses import NoAnswer, each
@@ -109,7 +110,7 @@ def _place_name(guest: StoredGuest, storage: StorageDefinition, node: str) -> st
 def _may_have_backups(inquiry: Inquiry, guest: StoredGuest, storage: StorageDefinition) -> bool:
     if storage.is_shared:
         return True
-    place = inquiry.old_system(guest.node).place_of_storage(storage)
+    place = inquiry.saved_place(backups_in(storage.storage), guest.node)
     is_unused = bool(storage.disable) and place is Place.UNKNOWN and storage.path == _LOCAL
     can_list = guest.node in inquiry.view.online and not storage.disable
     return storage.is_on(guest.node) and (can_list or not (place is Place.SYSTEM_DISK or is_unused))
@@ -122,7 +123,7 @@ def _readers(inquiry: Inquiry, guest: StoredGuest, storage: StorageDefinition) -
         return []
     if guest.node in nodes:
         return [guest.node]
-    return nodes if storage.is_shared and not inquiry.is_served_by_dead(storage) else []
+    return nodes if storage.is_shared and not inquiry.is_served_by_dead(storage.storage) else []
 
 
 def holders(inquiry: Inquiry, guest: StoredGuest, listed: backups.ListedBackup) -> list[str]:

@@ -11,6 +11,7 @@ from attrs import Factory, define, evolve
 from provd.cluster.guest_restore.slots import backup_of
 from provd.cluster.replace import backups
 from provd.cluster.replace.remains import StoredGuest
+from provd.cluster.storage.location import backups_in
 from provd.domain.cluster.fates import (
     Backup,
     GuestRemains,
@@ -204,7 +205,7 @@ async def _is_in_dead_node(inquiry: Inquiry, guest: StoredGuest, name: str) -> b
     storage = inquiry.storages.get(name)
     if storage is None or storage.disable or guest.node in inquiry.view.online:
         return False
-    is_kept = inquiry.old_system(guest.node).place_of_storage(storage) is Place.DATA_DISK
+    is_kept = inquiry.saved_place(backups_in(name), guest.node) is Place.DATA_DISK
     return is_kept and await is_local(inquiry, guest, storage)
 
 

@@ -14,7 +14,7 @@ from provd.domain.cluster.servers import Servers
 from provd.domain.cluster.sit_out import Sitter
 from provd.domain.cluster.snapshot import CephServices, Snapshot
 from provd.domain.cluster.untested import Untested
-from provd.domain.disks.names import BY_ID, parse_disk
+from provd.domain.disks.names import BY_ID, parse_disk, whole_disk
 from provd.domain.disks.recognition import stable_name
 from provd.domain.disks.selection import DiskSelection
 from provd.domain.hosts import Host, Mac
@@ -28,7 +28,7 @@ from provd.preflight.onto import Onto
 from provd.preflight.replacement.guest_outlook import GuestOutlook
 from provd.preflight.replacement.last_node import LastNode
 from provd.preflight.replacement.old_machine import SignsOfLife
-from provd.preflight.replacement.places import disks_of, node_name, whole_disk
+from provd.preflight.replacement.places import disks_of, node_name
 from provd.profile.restore.settings import Settings
 
 

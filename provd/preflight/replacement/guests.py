@@ -158,7 +158,7 @@ class FateReader(Inquiry):
         if guest.config.settings.get("lock") != "create" or storage is None:
             return _unless_hidden(await self._volume(guest.node, volume), guest, storage)
         if guest.node != self.node and not storage.is_shared:
-            place, note = await self._locate(self.node, volume)
+            place, note = await self._look_for(self.node, volume)
             return VolumeFate(
                 volume.key, volume.name, Place.DATA_DISK if place is Place.PRESENT else place, note
             )
@@ -170,10 +170,10 @@ class FateReader(Inquiry):
         return evolve(found, place=Place.HALF_WRITTEN, note=volume.name)
 
     async def _volume(self, home: str, volume: Volume) -> VolumeFate:
-        place, note = await self._locate(home, volume)
+        place, note = await self._look_for(home, volume)
         if home != self.node and place in (Place.ABSENT, Place.UNKNOWN):
             # HA also moves a guest whose disks stay behind.
-            behind, _ = await self._locate(self.node, volume)
+            behind, _ = await self._look_for(self.node, volume)
             if behind in (Place.PRESENT, Place.DATA_DISK):
                 unread = f"; {home} may have it too: {note}" if note and volume.storage else ""
                 place, note = Place.DATA_DISK, f"of {self.node}{unread}"
@@ -181,20 +181,20 @@ class FateReader(Inquiry):
                 place = behind
         return VolumeFate(volume.key, volume.name, place, note)
 
-    async def _locate(self, home: str, volume: Volume) -> Located:
+    async def _look_for(self, home: str, volume: Volume) -> Located:
         if reason := self.outage.why_dead(volume.name, home):
             return Place.UNREACHABLE, reason
         if not volume.storage:
-            return await self._locate_path(home, volume)
+            return await self._look_for_path(home, volume)
         if (storage := self.storages.get(volume.storage)) is None:
             return Place.UNKNOWN, f"there is no storage {volume.storage}"
         if home in self.view.online:
-            return await self._locate_on(home, storage, volume)
+            return await self._look_on(home, storage, volume)
         if storage.is_shared:
-            return await self._locate_shared(storage, volume)
-        return self.old_system(home).place_of_storage(storage), ""
+            return await self._look_on_shared(storage, volume)
+        return self.saved_place(volume.name, home), ""
 
-    async def _locate_on(self, home: str, storage: StorageDefinition, volume: Volume) -> Located:
+    async def _look_on(self, home: str, storage: StorageDefinition, volume: Volume) -> Located:
         is_remote = storage.is_shared and not storage.is_only_marked
         listed = await self.witnesses.ask([home], remains.read_volumes, storage.storage)
         if isinstance(listed, NoAnswer):
@@ -205,9 +205,9 @@ class FateReader(Inquiry):
             return Place.UNKNOWN, problem
         return Place.ABSENT, ""
 
-    async def _locate_shared(self, storage: StorageDefinition, volume: Volume) -> Located:
+    async def _look_on_shared(self, storage: StorageDefinition, volume: Volume) -> Located:
         """`shared` is only a claim. A client can also still show the files of a server that has died."""
-        if self.is_served_by_dead(storage):
+        if self.is_served_by_dead(storage.storage):
             place = Place.DATA_DISK if self.is_rescue else Place.UNREACHABLE  # A rescue leaves it there.
             return place, f"{self.node} was the server of {storage.storage}"
         nodes = [one for one in self.view.online if storage.is_on(one)]
@@ -223,21 +223,21 @@ class FateReader(Inquiry):
         if volume.name in listed and not is_local:
             return Place.SHARED, ""
         if is_local or (storage.is_only_marked and not storage.is_directory):
-            is_gone = self.dead.place_of_storage(storage) is Place.SYSTEM_DISK
+            is_gone = self.saved_place(volume.name, self.node) is Place.SYSTEM_DISK
             note = f"{storage.storage} may only be marked as shared"
             return Place.SYSTEM_DISK if is_gone else Place.UNKNOWN, note
         return Place.ABSENT, ""
 
-    async def _locate_path(self, home: str, volume: Volume) -> Located:
+    async def _look_for_path(self, home: str, volume: Volume) -> Located:
         is_online = home in self.view.online
         nodes = [home] if is_online else self.view.online
-        nodes = [one for one in nodes if not self.is_mounted_from_dead(volume.name, one)]
+        nodes = [one for one in nodes if not self.is_served_by_dead(volume.name, one)]
         if not volume.shared:
             nodes = [one for one in nodes if one != self.node and self._has_same_share(one, volume.name)]
         if await self.is_remote(nodes, volume.name):
             return Place.SHARED, ""
         if not is_online:
-            return self.old_system(home).place_of_path(volume.name), ""
+            return self.saved_place(volume.name, home), ""
         if problem := await self._why_not_there(home, volume.name):
             return Place.UNKNOWN, problem
         found = await self.witnesses.ask([home], remains.read_directory, volume.name)
@@ -249,7 +249,7 @@ class FateReader(Inquiry):
         """As the old system had at that path. Few owners mark a bind mount of a share as `shared`."""
         for one in self.storages.values():
             if one.is_shared and one.path and PurePosixPath(path).is_relative_to(one.path):
-                return one.is_on(self.node) and one.is_on(node) and not self.is_served_by_dead(one)
+                return one.is_on(self.node) and one.is_on(node) and not self.is_served_by_dead(one.storage)
         mounts = [one for one in self.servers.services if one.has_path(path)]
         old, new = (
             {(it.host, it.path) for it in mounts if it.node == name.lower()} for name in (self.node, node)

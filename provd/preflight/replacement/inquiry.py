@@ -1,12 +1,16 @@
 """What all questions about the guests of one dead member have in common."""
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
+from functools import cached_property
 
 from attrs import Factory, frozen
 
 from provd.cluster.replace import backups
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
-from provd.domain.cluster.servers import Servers, Service
+from provd.cluster.storage.layout import ClusterLayout
+from provd.cluster.storage.location import Location, locate
+from provd.domain.cluster.fates import Place
+from provd.domain.cluster.servers import Servers
 from provd.preflight.replacement.outage import Outage
 from provd.preflight.replacement.places import DeadNode
 from provd.preflight.replacement.witnesses import ClusterView, NoAnswer, Witnesses
@@ -33,11 +37,21 @@ class Inquiry:
     def servers(self) -> Servers:
         return self.outage.servers
 
+    @cached_property
+    def layout(self) -> ClusterLayout:
+        return self.dead.in_cluster(self.node, self.storages, self.servers)
+
+    def locate(self, volume: str, node: str) -> Location:
+        """Return where a volume, a storage or a path of this node is, according to provd's records."""
+        return locate(volume, node, self.layout)
+
+    def saved_place(self, volume: str, home: str) -> Place:
+        """Return what the saved settings tell about a volume, a storage or a path of this node."""
+        return self.dead.place_of(self.locate(volume, home), home) if home == self.node else Place.UNKNOWN
+
     def has_died(self, place: str, node: str) -> bool:
         """Whether the server of a storage, a volume or a path is known not to answer."""
-        storage = self.storages.get(place.partition(":")[0])
-        is_served = self.is_served_by_dead(storage) if storage else self.is_mounted_from_dead(place, node)
-        return is_served or bool(self.outage.why_dead(place, node))
+        return self.is_served_by_dead(place, node) or bool(self.outage.why_dead(place, node))
 
     async def backups_on(
         self, storage: str, nodes: Sequence[str], guest: StoredGuest
@@ -50,18 +64,8 @@ class Inquiry:
             return listed
         return [one for one in listed if one.vmid == guest.vmid and one.kind == guest.kind]
 
-    def old_system(self, home: str) -> DeadNode:
-        return self.dead if home == self.node else DeadNode()
-
-    def is_served_by_dead(self, storage: StorageDefinition) -> bool:
-        own = (one for one in self.servers.services if one.storage == storage.storage)
-        return self._is_dead_machine(own)
-
-    def is_mounted_from_dead(self, path: str, node: str) -> bool:
-        """For a directory of that node."""
-        own = (one for one in self.servers.services if one.node == node.lower() and one.has_path(path))
-        return self._is_dead_machine(own)
-
-    def _is_dead_machine(self, services: Iterable[Service]) -> bool:
-        is_it = any(one.is_machine(self.node, self.dead.addresses) for one in services)
-        return is_it and self.node not in self.view.online
+    def is_served_by_dead(self, place: str, *nodes: str) -> bool:
+        """Whether the dead node is the file server of a storage or path for one of these nodes, or of all."""
+        seen_from = nodes or (self.node, *self.view.online)
+        servers = (self.locate(place, node).exported_by for node in seen_from)
+        return self.node not in self.view.online and self.node.lower() in filter(None, servers)

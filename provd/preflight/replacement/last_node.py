@@ -5,8 +5,9 @@ from datetime import datetime
 
 from attrs import evolve, frozen
 
-from provd.cluster.replace.remains import StorageDefinition, StoredGuest
+from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.status.guest_config import Volume
+from provd.cluster.storage.location import backups_in, locate
 from provd.domain.checks import Check, blocked, impossible, ok, warning
 from provd.domain.cluster.fates import GONE, Fate, GuestFate, GuestRemains, Place, VolumeFate, fate_of
 from provd.domain.cluster.revival import Revival
@@ -215,26 +216,28 @@ def saved_fates(
     own = [one for one in files.guests if one.node.lower() == node.lower()]
     servers = known_servers(record, own, storages.values(), node, dead.settings)
     outage = Outage(servers, {one.vmid for one in own})
+    layout = dead.in_cluster(node, storages, servers)
+
+    def place_of(volume: str) -> Place:
+        return dead.place_of(locate(volume, node, layout), node)
+
     with_backups = [
         one.storage
         for one in storages.values()
         if "backup" in one.content.split(",")
-        and (one.is_shared or dead.place_of_storage(one) is not Place.SYSTEM_DISK)
+        and (one.is_shared or place_of(backups_in(one.storage)) is not Place.SYSTEM_DISK)
     ]
     unsearched = with_backups or (["the other nodes"] if len(files.nodes) > 1 else [])
 
     needs_guests = with_backups and all(outage.why_dead(one, node) for one in with_backups)
 
-    def locate(volume: Volume) -> VolumeFate:
-        storage: StorageDefinition | None = storages.get(volume.storage)
-        if not volume.storage:
-            return VolumeFate(volume.key, volume.name, dead.place_of_path(volume.name))
-        if storage is None or storage.is_shared:
-            return VolumeFate(volume.key, volume.name, Place.UNREACHABLE)
-        return VolumeFate(volume.key, volume.name, dead.place_of_storage(storage))
+    def volume_fate(volume: Volume) -> VolumeFate:
+        storage = storages.get(volume.storage)
+        is_unread = volume.storage and (storage is None or storage.is_shared)
+        return VolumeFate(volume.key, volume.name, Place.UNREACHABLE if is_unread else place_of(volume.name))
 
     def fate(guest: StoredGuest) -> GuestFate:
-        volumes = [locate(one) for one in guest.disks]
+        volumes = [volume_fate(one) for one in guest.disks]
         remains = GuestRemains(
             vmid=guest.vmid,
             kind=guest.kind,

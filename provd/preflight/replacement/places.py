@@ -1,19 +1,22 @@
 """Tells from the snapshot of a dead member on which of its disks a volume was."""
 
-import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
+from functools import cached_property
 
 from attrs import evolve, frozen
 
 from provd.cluster.replace.remains import StorageDefinition
+from provd.cluster.storage.layout import ClusterLayout, Mount, NodeLayout
+from provd.cluster.storage.location import Location
+from provd.cluster.storage.survival import Loss, Survival, survives
 from provd.domain.cluster.fates import Place
-from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content, content, installer_pools
-from provd.domain.disks.names import BY_ID
-from provd.domain.disks.recognition import find_again, is_called, stable_name
+from provd.domain.cluster.servers import Servers
+from provd.domain.disks.contents import RUNNING_SYSTEM, installer_pools
+from provd.domain.disks.recognition import find_again, stable_name
 from provd.domain.hosts import Host
 from provd.domain.machines.hardware import Disk
 from provd.profile.restore.changes import machine_of
-from provd.profile.restore.mounts import Devices, KeptDirectories, mounted
+from provd.profile.restore.mounts import Devices, mounted
 from provd.profile.restore.settings import Settings
 
 
@@ -25,58 +28,52 @@ class DeadNode:
     """Those of its next machine. None: provd has not seen them."""
     addresses: frozenset[str] = frozenset()
 
-    def place_of_storage(self, storage: StorageDefinition) -> Place:
-        if self.settings is None:
-            return Place.UNKNOWN
-        if storage.vgname:
-            return self._of_holder(content(LVM, storage.vgname), is_system=storage.vgname == "pve")
-        if storage.type == "zfspool":
-            return self._of_pool(self.settings, storage.pool)
-        return self.place_of_path(storage.path)
+    def in_cluster(
+        self, name: str, storages: Mapping[str, StorageDefinition], servers: Servers
+    ) -> ClusterLayout:
+        """Return the layout of its cluster. Of the other nodes, it only has the shares that they mount."""
+        parsed = {storage.storage: storage.parsed() for storage in storages.values()}
+        nodes = {name.lower(): self._layout}
+        nodes |= {service.node: NodeLayout() for service in servers.services if service.node not in nodes}
+        return ClusterLayout(
+            storages=parsed,
+            servers=servers,
+            nodes={
+                node: layout.with_shares(node, servers.services, parsed.values())
+                for node, layout in nodes.items()
+                if node
+            },
+        )
 
-    def place_of_path(self, path: str) -> Place:
-        old = self.settings
-        if old is None or not path.startswith("/"):
-            return Place.UNKNOWN
-        if not path.startswith("/dev/"):
-            if not KeptDirectories.of(old).has(path.strip("/")):
+    def place_of(self, location: Location, name: str) -> Place:
+        """Return what has become of a location. A share that it had mounted counts as a data disk."""
+        if location.node != name.lower():
+            return Place.DATA_DISK if location.share in self._layout.mounts else Place.UNKNOWN
+        match survives(location, Loss(node=name)):
+            case Survival.NO:
                 return Place.SYSTEM_DISK
-            return Place.MISSING_DISK if self._lacks_mount(old, path) else Place.DATA_DISK
-        if Devices.of(old).is_erased(path):
-            return Place.SYSTEM_DISK
-        if path.startswith("/dev/zvol/"):
-            return self._of_pool(old, path.removeprefix("/dev/zvol/"))
-        named = [one for one in disks_of(old) if is_called(one, whole_disk(path))]
-        return self._of_disks(named) if named else Place.UNKNOWN
+            case Survival.YES:
+                is_missing = survives(location, Loss(node=name, data_disks=self._missing)) is Survival.NO
+                return Place.MISSING_DISK if is_missing else Place.DATA_DISK
+        return Place.UNKNOWN
 
-    def _lacks_mount(self, old: Settings, path: str) -> bool:
-        """Whether all disks below this directory are missing."""
-        sources = mounted(old)
-        top = max((one for one in sources if f"{path}/".startswith(f"{one}/")), key=len, default=None)
-        if top is None:
-            return False
-        pool, known = content(ZFS, sources[top].partition("/")[0]), disks_of(old)
-        disks = [
-            one for one in known if any(it == pool or it.mount_point == top for it in one.contents or ())
-        ]
-        return bool(disks) and self._of_disks(disks) is Place.MISSING_DISK
+    @cached_property
+    def _layout(self) -> NodeLayout:
+        if self.settings is None:
+            return NodeLayout(addresses=self.addresses)
+        disks = disks_of(self.settings)
+        return NodeLayout(
+            addresses=self.addresses,
+            mounts={point: Mount(source) for point, source in mounted(self.settings).items()},
+            contents={disk.device: disk.contents or () for disk in disks},
+            disks=disks,
+            system_devices=Devices.of(self.settings).system,
+        )
 
-    def _of_pool(self, old: Settings, dataset: str) -> Place:
-        pool = dataset.partition("/")[0]
-        return self._of_holder(content(ZFS, pool), is_system=pool == Devices.of(old).root_pool)
-
-    def _of_holder(self, holder: Content, *, is_system: bool) -> Place:
-        """A pool or volume group can also be in a partition of the system disk."""
-        if is_system:
-            return Place.SYSTEM_DISK
-        disks = [one for one in disks_of(self.settings) if holder in (one.contents or ())]
-        return self._of_disks(disks) if disks else Place.UNKNOWN
-
-    def _of_disks(self, disks: list[Disk]) -> Place:
-        if all(one.system for one in disks):
-            return Place.SYSTEM_DISK
-        missing = missing_disks(disks, disks_of(self.settings), self.new_disks)
-        return Place.MISSING_DISK if missing == disks else Place.DATA_DISK
+    @cached_property
+    def _missing(self) -> frozenset[str]:
+        disks = disks_of(self.settings)
+        return frozenset(disk.device for disk in missing_disks(disks, disks, self.new_disks))
 
 
 def node_name(host: Host, old: Settings | None) -> str:
@@ -92,11 +89,6 @@ def disks_of(old: Settings | None) -> Sequence[Disk]:
         return ()
     held = {one: tuple(machine.contents.get(one.device, ())) for one in machine.identity.disks}
     return [evolve(one, contents=what, system=RUNNING_SYSTEM in what) for one, what in held.items()]
-
-
-def whole_disk(path: str) -> str:
-    """The link of the disk, for that of a partition."""
-    return re.sub(r"-part\d+$", "", path) if path.startswith(BY_ID) else path
 
 
 def missing_disks(wanted: Sequence[Disk], old: Sequence[Disk], new: Sequence[Disk] | None) -> list[Disk]:

@@ -8,13 +8,12 @@ from typing import Any
 from attrs import evolve, frozen
 
 from provd.cluster.status.guest_config import GuestConfig
+from provd.cluster.storage.layout import SYSTEM_MOUNTS, is_system_device
 from provd.profile.restore.archive import encode, parents
 from provd.profile.restore.settings import Settings
 
 LOCAL = "var/lib/vz"
 GUEST_VOLUME = re.compile(r"/(sub|base)vol-\d")
-_OWN = frozenset({"/", "/boot", "/boot/efi", "/usr", "/var", "/proc"})
-"""The new system has its own file systems for these."""
 _KERNEL_NAME = re.compile(r"/dev/((s|v|xv)d[a-z]|nvme\d|mmcblk\d|md\d|dm-\d)\w*")
 """Such a name can mean another disk after a restart."""
 _UNIT = re.compile(r"etc/systemd/system/(\w[\w.@\\-]*\.(?:auto)?mount)")
@@ -67,9 +66,7 @@ class Devices:
         return cls(uuids, frozenset(system), pool)
 
     def is_erased(self, source: str) -> bool:
-        name = re.sub(r"/dev/disk/by-(\w+)/", lambda by: f"{by[1].upper()}=", source.replace('"', ""))
-        in_pool = bool(self.root_pool) and name.removeprefix("/dev/zvol/").split("/")[0] == self.root_pool
-        return in_pool or name in self.system or name.startswith(("/dev/pve/", "/dev/mapper/pve-"))
+        return is_system_device(source, self.system, self.root_pool)
 
     def carry(self, mount: Mount) -> Mount:
         if not (mount.source + mount.target).isprintable():
@@ -100,7 +97,7 @@ class KeptDirectories:
             {
                 target.lstrip("/"): not devices.is_erased(source)
                 for target, source in mounted(old).items()
-                if target not in _OWN and not target.startswith("/etc")
+                if target not in SYSTEM_MOUNTS and not target.startswith("/etc")
             }
         )
 
@@ -159,7 +156,7 @@ def mounts(old: Settings) -> Iterator[Mount]:
     """All that the installer did not set up."""
     devices = Devices.of(old)
     for source, target, kind, options, _, check in old.rows("etc/fstab", 6):
-        if kind and target not in _OWN and not (kind == "swap" and devices.is_erased(source)):
+        if kind and target not in SYSTEM_MOUNTS and not (kind == "swap" and devices.is_erased(source)):
             yield devices.carry(
                 Mount(source=source, target=target, type=kind, options=options, check=check or "0")
             )

@@ -7,7 +7,7 @@ from unittest.mock import AsyncMock, Mock
 import pytest
 
 from fake_root import FakeRoot
-from provd.absence.replies import Mount, parse_view, parse_votes
+from provd.absence.replies import parse_view, parse_votes
 from provd.cluster.credentials.others import find_others
 from provd.cluster.join.addresses import read_addresses
 from provd.cluster.replace import backups, remains
@@ -15,6 +15,7 @@ from provd.cluster.ssh.certificate import parse_fingerprint
 from provd.cluster.status.capacity import parse_capacity, read_capacities
 from provd.cluster.status.risks import parse_risks
 from provd.cluster.status.versions import installed_command, parse_installed
+from provd.cluster.storage.layout import Mount
 from provd.domain.errors import ClusterFailed, OutsideFailed
 from provd.health.pools import parse_degraded
 from provd.profile.cards import read_cards

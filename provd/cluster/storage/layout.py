@@ -1,0 +1,118 @@
+"""The mounts, disks and addresses of nodes, and the storages of their cluster."""
+
+import re
+from collections.abc import Collection, Iterable, Mapping
+from pathlib import PurePosixPath
+from types import MappingProxyType
+from typing import Self
+
+from attrs import Factory, evolve, frozen
+
+from provd.cluster.servers.uses import FILE_SERVER, server_of
+from provd.domain.cluster.cluster import Storage
+from provd.domain.cluster.servers import Servers, Service
+from provd.domain.disks.contents import Content
+from provd.domain.machines.hardware import Disk
+
+SYSTEM_MOUNTS = frozenset({"/", "/boot", "/boot/efi", "/usr", "/var", "/proc"})
+"""A new system has its own file systems for these."""
+
+
+@frozen
+class Mount:
+    source: str = ""
+    type: str = ""
+    """Empty in saved settings."""
+    address: str = ""
+    """That of its file server."""
+    storage: str = ""
+    """The storage for which Proxmox VE mounts it, if only that is known."""
+
+    @property
+    def server(self) -> str:
+        """The name or address of its file server. Empty: it is no share."""
+        return self.address or server_of(self.source)
+
+    @property
+    def export(self) -> str:
+        """What its file server offers: a path or `smb:SHARE`. Empty: unknown."""
+        share = FILE_SERVER.fullmatch(self.source)
+        return (share["export"] or f"smb:{share['share']}") if share else ""
+
+
+@frozen(kw_only=True)
+class NodeLayout:
+    """Where things are on one node. What is empty is unknown. All names are untrusted text."""
+
+    addresses: frozenset[str] = frozenset()
+    neighbours: Mapping[str, str] = MappingProxyType({})
+    """MAC addresses by IP address."""
+    hosts: Mapping[str, frozenset[str]] = MappingProxyType({})
+    """The addresses of the names that it can resolve."""
+    paths: Mapping[str, str] = MappingProxyType({})
+    """The paths, shares, datastores and mappings that it was asked for, each as a path without links."""
+    mounts: Mapping[str, Mount] = MappingProxyType({})
+    """By mount point."""
+    contents: Mapping[str, Collection[Content]] = MappingProxyType({})
+    """What is on each disk, by its device."""
+    disks: Collection[Disk] = ()
+    """They tell the names in /dev/disk if the node cannot be asked."""
+    system_devices: frozenset[str] | None = None
+    """All names of the block devices on the disks of the root file system. None: they were not listed."""
+
+    def mount_point_of(self, path: str) -> str:
+        """Return the mount point of the file system that has this path. Empty: unknown."""
+        above = map(str, (PurePosixPath(path), *PurePosixPath(path).parents))
+        return next((directory for directory in above if directory in self.mounts), "")
+
+    def holders(self, *contents: Content) -> frozenset[str]:
+        """Return the disks that have any of these contents."""
+        return frozenset(disk for disk, held in self.contents.items() if not set(held).isdisjoint(contents))
+
+    def is_system_device(self, source: str) -> bool:
+        """Whether a device or ZFS dataset is known to belong to the system."""
+        if "/" not in self.mounts and self.system_devices is None:
+            return False
+        root = self.mounts.get("/", Mount()).source
+        return is_system_device(source, {root, *(self.system_devices or ())}, root.partition("/")[0])
+
+    def with_shares(self, node: str, services: Iterable[Service], storages: Iterable[Storage]) -> Self:
+        """Add the shares that this node is configured to mount, whether or not they were mounted."""
+        shares = {
+            storage.path or f"/mnt/pve/{storage.id}": Mount(storage=storage.id)
+            for storage in storages
+            if storage.server and storage.is_on(node)
+        }
+        for service in services:
+            is_listed = self.mounts.get(service.path, Mount()).server
+            if service.path and service.node == node.lower() and not is_listed:
+                shares[service.path] = Mount(address=service.host)
+        return evolve(self, mounts={**self.mounts, **shares})
+
+
+@frozen(kw_only=True, eq=False)
+class ClusterLayout:
+    storages: Mapping[str, Storage] = MappingProxyType({})
+    servers: Servers = Factory(Servers)
+    nodes: Mapping[str, NodeLayout] = MappingProxyType({})
+    """By name, in lower case."""
+
+    def of(self, node: str) -> NodeLayout:
+        return self.nodes.get(node.lower(), NodeLayout())
+
+    def resolve(self, service: Service) -> Service:
+        """Add the IP and MAC addresses that the nodes see now, or else those that were recorded."""
+        nodes = self.nodes.values()
+        resolved = frozenset(address for node in nodes for address in node.hosts.get(service.host, ()))
+        addresses = service.addresses | resolved
+        macs = frozenset(
+            node.neighbours[address] for node in nodes for address in addresses & node.neighbours.keys()
+        )
+        return self.servers.completed(evolve(service, resolved=resolved, macs=macs))
+
+
+def is_system_device(source: str, system_devices: Collection[str], root_pool: str) -> bool:
+    """Whether a device or dataset is one of these devices, in the root pool or in the installer's group."""
+    name = re.sub(r"/dev/disk/by-(\w+)/", lambda by: f"{by[1].upper()}=", source.replace('"', ""))
+    in_pool = bool(root_pool) and name.removeprefix("/dev/zvol/").split("/")[0] == root_pool
+    return in_pool or name in system_devices or name.startswith(("/dev/pve/", "/dev/mapper/pve-"))

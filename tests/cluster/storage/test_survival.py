@@ -1,0 +1,144 @@
+"""One rule says where a volume is and whether it survives, for a running node and for its saved settings."""
+
+import pytest
+from attrs import evolve
+
+from provd.cluster.replace.remains import StorageDefinition
+from provd.cluster.status.machine import Machine
+from provd.cluster.storage.layout import ClusterLayout, Mount, NodeLayout
+from provd.cluster.storage.location import backups_in, locate
+from provd.cluster.storage.survival import Loss, Survival, survives
+from provd.domain.cluster.fates import Place
+from provd.domain.cluster.servers import Candidate, Correction, Role, Servers, Service
+from provd.domain.disks.contents import LVM, RUNNING_SYSTEM, ZFS, Content
+from provd.domain.machines.hardware import Disk
+from provd.domain.machines.identity import Identity
+from provd.preflight.replacement.places import DeadNode
+from provd.profile.restore.archive import Entry
+from provd.profile.restore.changes import with_machine
+from provd.profile.restore.settings import Settings
+
+YES, NO, UNKNOWN, WITH_GUEST = Survival
+DISKS = tuple(Disk(device=f"/dev/sd{letter}", serial=f"SERIAL{letter}") for letter in "abcd")
+CONTENTS = {
+    "/dev/sda": (RUNNING_SYSTEM, Content(LVM, "pve"), Content(ZFS, "fast"), Content(ZFS, "spanning")),
+    "/dev/sdb": (Content("ext4", mount_point="/mnt/data"), Content("ext4", mount_point="/var/lib/vz/dump")),
+    "/dev/sdc": (Content(ZFS, "tank"), Content(ZFS, "mirror"), Content(ZFS, "spanning")),
+    "/dev/sdd": (Content(LVM, "vg"), Content(ZFS, "mirror"), Content("ext4", mount_point="/usr")),
+}
+MOUNTS = {
+    "/": "/dev/mapper/pve-root",
+    "/usr": "/dev/sdd2",
+    "/mnt/data": "/dev/sdb1",
+    "/var/lib/vz/dump": "/dev/sdb2",
+    "/tank": "tank",
+    "/mnt/ram": "tmpfs",
+    "/mnt/bound": "/srv/photos",
+    "/mnt/nas": "10.0.0.50:/vms",
+    "/mnt/self": "10.0.0.3:/srv/vms",
+    "/mnt/files": "//10.0.0.60/share",
+}
+STORAGES = {
+    name: StorageDefinition(storage=name, **settings)
+    for name, settings in {
+        "local": {"type": "dir", "path": "/var/lib/vz"},
+        "claimed": {"type": "dir", "path": "/srv/claimed", "shared": 1},
+        "moved": {"type": "dir", "path": "/var/lib/vz", "content_dirs": "backup=own"},
+        "local-lvm": {"type": "lvmthin", "vgname": "pve"},
+        "vg": {"type": "lvmthin", "vgname": "vg"},
+        **{pool: {"type": "zfspool", "pool": pool} for pool in ("fast", "tank", "mirror", "spanning", "new")},
+        "ceph": {"type": "rbd", "shared": 1},
+        "nas": {"type": "nfs", "server": "10.0.0.50", "export": "/vms"},
+        "own-system": {"type": "nfs", "server": "10.0.0.3", "export": "/srv/vms"},
+        "own-tank": {"type": "nfs", "server": "localhost", "export": "/tank/vms"},
+        "in-guest": {"type": "pbs", "server": "10.0.0.60", "datastore": "main"},
+        "vendor": {"type": "of-a-vendor"},
+    }.items()
+}
+SERVERS = Servers(candidates={60: Candidate(vmid=60, configured=frozenset({"10.0.0.60"}))})
+ADDRESSES = frozenset({"10.0.0.3"})
+SYSTEM_DISK = Loss(node="pve3", guests=[60])
+LOSSES = (
+    SYSTEM_DISK,
+    evolve(SYSTEM_DISK, data_disks=frozenset({"/dev/sdc"})),
+    evolve(SYSTEM_DISK, is_whole_machine=True),
+)
+
+
+def dead(new_disks=None):
+    rows = "".join(f"{point} {source}\n" for point, source in MOUNTS.items())
+    settings = with_machine(
+        Settings({"provd/mounts": Entry.of(rows)}), Machine(Identity(disks=DISKS), CONTENTS)
+    )
+    return DeadNode(settings, new_disks, ADDRESSES)
+
+
+def saved(servers=SERVERS):
+    return dead().in_cluster("pve3", STORAGES, servers)
+
+
+def running(servers=SERVERS):
+    mounts = {point: Mount(source) for point, source in MOUNTS.items()}
+    return ClusterLayout(
+        storages={name: storage.parsed() for name, storage in STORAGES.items()},
+        servers=servers,
+        nodes={"pve3": NodeLayout(addresses=ADDRESSES, mounts=mounts, contents=CONTENTS)},
+    )
+
+
+@pytest.mark.parametrize("layout", [running, saved])
+@pytest.mark.parametrize(
+    ("volumes", "expected"),
+    [
+        ("local:100/vm-100-disk-0.raw claimed local-lvm fast own-system moved:backup/", [NO, NO, NO]),
+        ("/srv /usr/share/data /mnt/ram/a /mnt/self/a /dev/sda4 /dev/pve/own /dev/zvol/fast/a", [NO, NO, NO]),
+        ("local:backup/ vg /mnt/data/a /dev/sdb3 /dev/vg/own", [YES, YES, NO]),
+        ("tank own-tank /tank/a /dev/zvol/tank/a", [YES, NO, NO]),
+        ("mirror", [YES, UNKNOWN, NO]),
+        ("spanning", [UNKNOWN, NO, NO]),
+        ("new vendor undefined:vm-100-disk-0 /mnt/bound/a /dev/sdz", [UNKNOWN, UNKNOWN, NO]),
+        ("nas ceph /mnt/nas/a", [YES, YES, YES]),
+        ("in-guest /mnt/files/a", [WITH_GUEST] * 3),
+    ],
+)
+def test_survival_of_the_system_disk_of_one_more_disk_and_of_the_machine(layout, volumes, expected):
+    for volume in volumes.split():
+        assert [survives(locate(volume, "PVE3", layout()), loss) for loss in LOSSES] == expected, volume
+
+
+@pytest.mark.parametrize("volume", ["local", "local-lvm", "tank", "own-tank", "/srv", "/dev/sda"])
+def test_nothing_is_known_to_survive_on_a_node_that_was_never_read(volume):
+    layout = DeadNode().in_cluster("pve3", STORAGES, SERVERS)
+    assert survives(locate(volume, "pve3", layout), SYSTEM_DISK) is UNKNOWN
+
+
+@pytest.mark.parametrize(
+    ("volume", "expected"), [("tank", YES), ("own-tank", YES), ("own-system", NO), ("in-guest", WITH_GUEST)]
+)
+def test_another_node_only_loses_what_this_one_serves(volume, expected):
+    assert survives(locate(volume, "pve1", saved()), SYSTEM_DISK) is expected
+
+
+@pytest.mark.parametrize("layout", [running, saved])
+def test_the_server_that_the_owner_has_named_does_not_hide_the_disk(layout):
+    servers = evolve(SERVERS, corrections=(Correction(vmid=60, role=Role.STORAGE, storage="claimed"),))
+    location = locate("claimed", "pve3", layout(servers))
+    assert [survives(location, loss) for loss in (SYSTEM_DISK, Loss(node="pve3"))] == [WITH_GUEST, NO]
+
+
+@pytest.mark.parametrize(
+    ("volume", "place"),
+    [
+        (backups_in("local"), Place.DATA_DISK),
+        ("tank", Place.MISSING_DISK),
+        ("mirror", Place.DATA_DISK),
+        ("spanning", Place.UNKNOWN),
+        ("/mnt/nas/a", Place.DATA_DISK),
+        ("/mnt/unmounted/a", Place.UNKNOWN),
+    ],
+)
+def test_the_place_of_a_volume_if_the_new_machine_lacks_a_disk(volume, place):
+    node = dead(new_disks=(DISKS[1], DISKS[3]))
+    share = Service(role=Role.STORAGE, host="10.0.0.50", path="/mnt/unmounted", node="pve3")
+    layout = node.in_cluster("pve3", STORAGES, Servers(services=(share,)))
+    assert node.place_of(locate(volume, "pve3", layout), "pve3") is place
