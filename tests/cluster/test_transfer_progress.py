@@ -7,7 +7,7 @@ import trio
 
 from fake_root import FakeRoot
 from provd.cluster import transfer_progress
-from provd.cluster.transfer_progress import BACKUP_PROBE, read_progress, wait_until_stalled
+from provd.cluster.transfer_progress import BACKUP_PROBE, read_progress, restore_probe, wait_until_stalled
 from provd.domain.errors import SshFailed
 from provd.system.ssh import Completed
 
@@ -28,6 +28,23 @@ async def test_the_silent_work_of_a_descendant_counts(tmp_path):
         assert (await read_progress(node.run, BACKUP_PROBE)).differs_from(before)
     await backup.wait()
     assert await read_progress(node.run, BACKUP_PROBE) is None
+
+
+async def test_the_polls_of_the_script_are_no_progress_of_its_restore(tmp_path):
+    node, probe = FakeRoot(tmp_path), restore_probe(100)
+    files = ("var/lock/provd-guest-100", "var/lib/provd-restore/100/pid")
+    for file in files:
+        node.put(file, "")
+    hangs = f'exec 9>"$0"; sleep 3600 9>&- >&- & echo $! >"$1"; {WORKER}; kill $!'
+    script = ["sh", "-c", hangs, *(node.root / file for file in files)]
+    restore = await trio.lowlevel.open_process(script, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    async with restore.stdio:
+        await restore.stdout.receive_some()
+        before = await read_progress(node.run, probe)
+        await restore.stdin.send_all(b"\n")
+        await restore.stdout.receive_some()
+        assert not (await read_progress(node.run, probe)).differs_from(before)
+    await restore.wait()
 
 
 @pytest.mark.parametrize(
