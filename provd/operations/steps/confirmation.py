@@ -21,7 +21,8 @@ CLOCK_SKEW_SECONDS = 10
 
 def is_recent(operation: Operation) -> bool:
     """Whether an operation that resumes may still rely on the confirmation that it began with."""
-    return now() - operation.started_at < RESUMES_WITHIN
+    age = now() - operation.started_at  # A clock that was set back does not tell how long ago that was.
+    return -timedelta(seconds=CLOCK_SKEW_SECONDS) < age < RESUMES_WITHIN
 
 
 async def record_sign_of_life(context: Context) -> None:
