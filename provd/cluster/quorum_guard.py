@@ -22,6 +22,9 @@ STABLE_SECONDS = 120
 JOIN_SECONDS = 3600
 """The same for a join, whose undo takes the vote away again. provd ends that guard itself if it can."""
 
+LEAVE_SECONDS = 30
+"""The same for a leaving node that has a majority of its own. provd stops its corosync within that time."""
+
 _GUARD = files(__package__).joinpath("quorum_guard.sh").read_text()
 _PID_FILE = '"${PROVD_ROOT:-}/run/provd-quorum-guard/pid"'
 
@@ -37,11 +40,17 @@ echo $! >"$pid_file"
 
 
 def guard_command(
-    hostname: str, *, member_votes: int, votes: int, stable_seconds: int = STABLE_SECONDS
+    hostname: str,
+    *,
+    member_votes: int,
+    votes: int,
+    stable_seconds: int = STABLE_SECONDS,
+    is_leaving: bool = False,
 ) -> str:
     """Start the guard on the node that stays."""
     # A node with a majority of its own would split the cluster if the guard acted after it has joined.
-    stable = stable_seconds if votes <= member_votes else 0
+    limit = LEAVE_SECONDS if is_leaving else 0
+    stable = stable_seconds if votes <= member_votes else limit
     return shell(_START, _GUARD, hostname, str(member_votes), str(member_votes + votes), str(stable))
 
 
@@ -65,7 +74,10 @@ async def guard_quorum(
     if (member := _dependent_node(cluster, hostname, votes)) is None:
         return
     member_votes = cluster.without_node(hostname).expected_votes
-    command = guard_command(hostname, member_votes=member_votes, votes=votes, stable_seconds=stable_seconds)
+    is_leaving = (entry := cluster.node(hostname)) is not None and entry.online
+    command = guard_command(
+        hostname, member_votes=member_votes, votes=votes, stable_seconds=stable_seconds, is_leaving=is_leaving
+    )
     try:
         await admin.run_in_any_shell(command, avoid=hostname, password=context.password)
     except ClusterFailed as exc:
