@@ -51,6 +51,8 @@ class Away:
     """The replication jobs that provd has disabled only while their target is away."""
     set_aside: frozenset[tuple[str, int]] = frozenset()
     """Hosts, each with one of its former or restored guests of which provd has set a copy aside."""
+    without_copy: frozenset[tuple[str, int]] = frozenset()
+    """Those of them whose host only lists the step, because the node with the copy is no host."""
     paused_replicas: frozenset[tuple[str, int]] = frozenset()
     """Nodes, each with a guest whose job to it provd has removed for now."""
     old_volumes: frozenset[tuple[str, int, OldVolume]] = frozenset()
@@ -71,6 +73,7 @@ class Away:
             outdated=updates.outdated(db),
             suspended_jobs=leftovers.suspended_jobs(db),
             set_aside=leftovers.guests_set_aside(db),
+            without_copy=paused_replication.without_copy(db),
             paused_replicas=paused_replication.replicas(db),
             sitting_out=sitters.vmids(db),
             old_volumes=rescued.kept(db),
@@ -88,6 +91,7 @@ class Away:
             outdated=later.outdated,
             suspended_jobs=self.suspended_jobs | later.suspended_jobs,
             set_aside=later.set_aside,
+            without_copy=later.without_copy,
             paused_replicas=later.paused_replicas,
             sitting_out=later.sitting_out,
             old_volumes=later.old_volumes,

@@ -56,7 +56,11 @@ def copies_on(name: str, survey: Survey | str | None, away: Away) -> list[Copy]:
         Copy(vmid, name, f"provd host unfinished {host} --dismiss {set_aside_step(vmid)}")
         for host, vmid in sorted(away.set_aside)
         if vmid not in explained
-        and (host == name.lower() or (name.lower(), vmid) in away.paused_replicas or is_unread)
+        and (
+            (host == name.lower() and (host, vmid) not in away.without_copy)
+            or (name.lower(), vmid) in away.paused_replicas
+            or is_unread
+        )
     ]
 
 

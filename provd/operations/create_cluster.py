@@ -29,6 +29,7 @@ from provd.store.cluster import (
     renewals,
     schedule,
     servers,
+    temporary_options,
 )
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
@@ -158,3 +159,5 @@ def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
     hosted_members.replace_all(change.db, ())
     servers.forget(change.db)
     forecasts.forget(change.db)
+    for vmid in temporary_options.by_guest(change.db):  # The next cluster has other guests with these IDs.
+        temporary_options.forget(change.db, vmid)

@@ -9,9 +9,12 @@ from provd.cluster.changes import ClusterAdmin
 from provd.cluster.final_backup.commands import read_left_options
 from provd.cluster.operation_context import OperationContext
 from provd.cluster.replace import moves, remains
+from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.temporary_options import UNRECORDED, TemporaryOption
 from provd.domain.duties import Duty
 from provd.domain.errors import ClusterFailed
+from provd.domain.text.untrusted_json import one_line
+from provd.domain.text.wording import listed
 from provd.store.cluster import temporary_options
 from provd.store.duties.excuses import cluster_excuse
 from provd.store.duties.roster import Assignment
@@ -46,7 +49,10 @@ async def undo(fleet: Fleet, admin: ClusterAdmin, vmid: int) -> None:
         if any(option.key == UNRECORDED for option in options):
             options = [*await read_left_options(admin.run, vmid), *options]
         for guest in await remains.read_guests(admin.run, "", [vmid]):
-            await _undo_in(admin, guest, options)
+            if lines := await _undo_in(admin, guest, options):
+                restored = listed([f"{key}: {one_line(value)}" for key, value in lines])
+                message = f"undid a temporary change of guest {vmid}, which has {restored} again"
+                await fleet.note(NewActivity(event=Event.GUEST_MOVES, message=message))
     if waiting.cancelled_caught:
         raise ClusterFailed(f"no node has answered, so guest {vmid} may still have {options[0]}")
     await fleet.change(lambda change: temporary_options.forget(change.db, vmid))
@@ -54,12 +60,13 @@ async def undo(fleet: Fleet, admin: ClusterAdmin, vmid: int) -> None:
 
 async def _undo_in(
     admin: ClusterAdmin, guest: remains.StoredGuest, options: Sequence[TemporaryOption]
-) -> None:
+) -> list[tuple[str, str]]:
+    """Return the lines of the configuration that it has changed."""
     settings = dict(guest.config.settings)
     for option in (option for option in options if option.key in settings):
         settings[option.key] = option.undone_in(settings[option.key])
     if not (lines := sorted(settings.items() - guest.config.settings.items())):
-        return
+        return []
     node = (await admin.cluster(None)).node(guest.node)
     if (lock := settings.get("lock")) and node is not None and node.online:
         raise ClusterFailed(
@@ -67,6 +74,7 @@ async def _undo_in(
             f"If no task uses it, run `{guest.program} unlock {guest.vmid}` on {guest.node}"
         )
     await admin.run(moves.set_lines_command(guest, lines))
+    return lines
 
 
 def assignment(fleet: Fleet, admin: ClusterAdmin) -> Assignment:

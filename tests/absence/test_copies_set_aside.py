@@ -39,6 +39,7 @@ RECORDED = Away(set_aside=frozenset({("pve3", 100)}))
         (REBUILD, "fast", [], RECORDED, "pve3 --dismiss replication_100"),
         (REBUILD, "fast", None, RECORDED, "pve3 --dismiss replication_100"),
         (REBUILD, "fast", [], Away(), ""),
+        (REBUILD, "fast", [], evolve(RECORDED, without_copy=RECORDED.set_aside), ""),
         (REBUILD, "tank", [JOB], RECORDED, ""),
         (RESTART, "fast", [JOB], RECORDED, ""),
         (REBUILD, "fast", [evolve(JOB, disabled=False)], RECORDED, ""),

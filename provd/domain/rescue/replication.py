@@ -8,6 +8,7 @@ from attrs import evolve, frozen
 
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.rescue.home import Line
+from provd.domain.text.wording import listed
 
 REPLICATION_SNAPSHOT = "__replicate_"
 """A job deletes each volume of its guest that the guest does not use, if it has a snapshot of that job."""
@@ -68,6 +69,17 @@ class PausedReplication:
     nodes: tuple[str, ...] = ()
     """The ends of its jobs."""
     jobs: tuple[PausedJob, ...] = ()
+    listed_by: str = ""
+    """A host that has the unfinished step but no copy, because neither end of a job is a host."""
+
+    @property
+    def warning(self) -> str:
+        """What an owner has to know who takes the cluster away from provd."""
+        jobs = listed([f"{job.id} to {job.target}" for job in self.jobs])
+        return (
+            f"The replication of guest {self.vmid} stays paused ({jobs}) until you connect again. A job that "
+            "you add or enable yourself can overwrite newer data on its target"
+        )
 
     def job(self, job_id: str) -> PausedJob | None:
         return next((job for job in self.jobs if job.id == job_id), None)

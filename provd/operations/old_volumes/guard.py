@@ -1,7 +1,7 @@
 """Pauses the replication jobs that could overwrite an old volume, and resumes them once it is protected."""
 
 from collections import defaultdict
-from collections.abc import Collection, Sequence
+from collections.abc import Awaitable, Callable, Collection, Sequence
 from functools import partial
 
 import trio
@@ -18,7 +18,13 @@ from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.rescue.replication import PausedJob, PausedReplication
-from provd.operations.old_volumes.volumes import GuestVolumes, host_of, register_advice, run_on_node
+from provd.operations.old_volumes.volumes import (
+    GuestVolumes,
+    host_of,
+    register_advice,
+    run_on_any,
+    run_on_node,
+)
 from provd.preflight.going_home.belongings import is_same_guest
 from provd.preflight.replacement.witnesses import ClusterView
 from provd.store import hosts, leftovers
@@ -26,6 +32,7 @@ from provd.store.cluster import paused_replication, rescued
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 
+AT_ONCE = 4
 _FENCED = ("fence", "recovery")
 """In these states, HA takes a service from its node, even if that node is back."""
 _MOVES = (*_FENCED, "migrate", "relocate")
@@ -54,37 +61,64 @@ class ReplicationGuard:
     _resumed: set[tuple[str, str, str]] = Factory(set)
     """The ID, source and target of each job that is back. It has no run yet, but its target is protected."""
 
-    async def pause(self, host: Host, guest: StoredGuest, job_ids: Collection[str]) -> None:
-        """Disable these jobs of the guest, and list that as an unfinished step of the host."""
+    async def pause(
+        self, host: Host, guest: StoredGuest, job_ids: Collection[str], *, only_lists: bool = False
+    ) -> None:
+        """Disable these jobs of the guest, and list that as an unfinished step of the host.
+
+        Unless it `only_lists` that step, the host may have newer data of the guest.
+        """
         async with self._locks[guest.vmid]:
             existing = (await ClusterView.read(self.admin)).jobs_of(guest.vmid)
             await self._follow(guest, existing)
             if jobs := [job for job in existing if job.id in job_ids]:
-                await self.fleet.change(partial(_record_pause, host, guest, jobs))
+                await self.fleet.change(partial(_record_pause, host, guest, jobs, only_lists=only_lists))
                 await replication.set_enabled(self.admin, [job.id for job in jobs], enabled=False, avoid="")
 
-    async def check_jobs(self, view: ClusterView, *, to_online_nodes: bool = False) -> None:
-        """Pause each job that may point at newer data, whoever has moved its guest."""
+    async def check_jobs(
+        self, view: ClusterView, *, to_online_nodes: bool = False, waits: bool = True
+    ) -> None:
+        """Pause each job that may point at newer data, whoever has moved its guest.
+
+        No guest waits for another. Unless it `waits`, a guest that provd is busy with is an error.
+        """
         jobs = [job for job in view.jobs or () if not job.removing]
         suspects, errors = await self._find_suspects(view, jobs, to_online_nodes=to_online_nodes)
-        for vmid in sorted({job.guest for job in jobs}):
-            own = [job for job in view.jobs_of(vmid) if job.id in suspects]
-            is_urgent = any(job.target not in view.online or _will_turn(view, job) for job in own)
+        limiter = trio.CapacityLimiter(AT_ONCE)
+
+        async def attempt(vmid: int, action: Callable[[], Awaitable[None]]) -> None:
             try:
-                await self._adopt(vmid)
-                if to_online_nodes or is_urgent:
-                    await self._pause_suspects(view, own)
-                if self._to_remove(view, vmid):
-                    await self.remove_jobs(vmid)
+                if not waits and self._locks[vmid].locked():
+                    raise ClusterFailed("provd is still looking at its volumes")
+                async with limiter:
+                    await action()
             except (ClusterFailed, SshFailed) as exc:
                 errors.append(f"guest {vmid}: {exc}")
+
+        async def pause(vmid: int) -> None:
+            if self._is_unrecorded(vmid):
+                await attempt(vmid, partial(self._adopt, vmid))
+            own = [job for job in view.jobs_of(vmid) if job.id in suspects]
+            is_urgent = any(job.target not in view.online or _will_turn(view, job) for job in own)
+            if (active := self._not_yet_paused(vmid, own)) and (to_online_nodes or is_urgent):
+                await attempt(vmid, partial(self._pause_suspects, view, active))
+            if self._to_remove(view, vmid):
+                await attempt(vmid, partial(self.remove_jobs, vmid))
+
+        async with trio.open_nursery() as nursery:
+            for vmid in sorted({job.guest for job in jobs}):
+                nursery.start_soon(pause, vmid)
         if errors:
-            raise ClusterFailed("; ".join(errors))
+            raise ClusterFailed("; ".join(sorted(errors)))
 
     async def _find_suspects(
         self, view: ClusterView, jobs: Sequence[ReplicationJob], *, to_online_nodes: bool
     ) -> tuple[set[str], list[str]]:
-        """Return the jobs that HA will turn around or that have had no run yet, and the failed readings."""
+        """Return the IDs of the jobs that may point at newer data, and the errors of nodes that did not tell.
+
+        Those are the jobs that HA will turn around, and those without a run from their present source. A
+        first run to an online node does not count if it has begun, or if provd has just put the job back.
+        """
         suspects, errors = {job.id for job in jobs if _will_turn(view, job)}, []
         self._resumed.difference_update([ends for ends in self._resumed if ends[2] not in view.online])
         asked = {job.guest for job in jobs if to_online_nodes or job.target not in view.online}
@@ -114,7 +148,7 @@ class ReplicationGuard:
             if guest is None or guest.config.settings.get("lock") == "create":
                 return
             run, paused = (
-                run_on_node(self.admin, view.online[0]),
+                partial(run_on_any, self.admin, view.online),
                 await self._follow(guest, view.jobs_of(vmid)),
             )
             assert paused is not None
@@ -143,7 +177,8 @@ class ReplicationGuard:
     async def resume(self, vmid: int) -> dict[str, str]:
         """Protect the guest's old volumes on the online nodes, and put its jobs to those nodes back.
 
-        Returns the error of each node on which that has failed.
+        Returns the error of each node on which that has failed. If no unfinished step shows why a job has to
+        wait, that reason comes without a node.
         """
         if vmid not in self.fleet.store.read(unprotected):
             return {}
@@ -168,7 +203,7 @@ class ReplicationGuard:
                 vmid=vmid,
                 guest=guest,
                 former_settings=paused.settings if paused else {},
-                storages=await remains.read_storages(run_on_node(self.admin, view.online[0])),
+                storages=await remains.read_storages(partial(run_on_any, self.admin, view.online)),
             )
             if guest:
                 await self._follow(guest, view.jobs_of(vmid))
@@ -176,7 +211,7 @@ class ReplicationGuard:
                 await self.fleet.change(partial(_save, evolve(paused, jobs=())))
             if reason := await volumes.why_needed():
                 await self.fleet.change(partial(_describe, vmid, [reason], ()))
-                return {}
+                return self._unlisted(vmid, [reason])
             return await self._resume_on_online_nodes(view, volumes)
 
     async def _resume_on_online_nodes(self, view: ClusterView, volumes: GuestVolumes) -> dict[str, str]:
@@ -198,7 +233,11 @@ class ReplicationGuard:
             except (ClusterFailed, SshFailed, Conflict) as exc:
                 errors[node] = str(exc)
         await self.fleet.change(partial(_describe, volumes.vmid, [*reasons, *errors.values()], protected))
-        return errors
+        return errors | self._unlisted(volumes.vmid, reasons)
+
+    def _unlisted(self, vmid: int, reasons: Sequence[str]) -> dict[str, str]:
+        is_hidden = any(reasons) and not self.fleet.store.read(partial(_listed_on, vmid=vmid))
+        return {"": "; ".join(filter(None, reasons))} if is_hidden else {}
 
     async def _put_back(self, view: ClusterView, volumes: GuestVolumes, target: str) -> str:
         """Enable or create the paused job to this node. Returns why it has to wait."""
@@ -207,7 +246,7 @@ class ReplicationGuard:
         if paused is None or guest is None or job is None:
             return ""
         # A job that still exists has to wait too: a migration runs it even if it is disabled.
-        if reason := await volumes.why_no_job(target):
+        if target != guest.node and (reason := await volumes.why_no_job(target)):
             return reason
         existing = next((other for other in view.jobs_of(guest.vmid) if other.id == job.id), None)
         if existing is None or (existing.disabled and job.was_enabled):
@@ -219,30 +258,38 @@ class ReplicationGuard:
         await self.fleet.change(partial(_save, paused.without_job(job.id)))
         return ""
 
+    def _not_yet_paused(self, vmid: int, jobs: Sequence[ReplicationJob]) -> list[ReplicationJob]:
+        paused = self._paused(vmid) if jobs else None
+        return [job for job in jobs if not (job.disabled and paused and paused.job(job.id))]
+
     async def _pause_suspects(self, view: ClusterView, jobs: Sequence[ReplicationJob]) -> None:
-        """Pause jobs of one guest. The unfinished step goes to one of their hosts, at best an offline one."""
-        paused = self._paused(jobs[0].guest) if jobs else None
-        jobs = [job for job in jobs if not (job.disabled and paused and paused.job(job.id))]
-        if not jobs or (guest := await self._guest(view, jobs[0].guest)) is None:
+        """Pause jobs of one guest. The unfinished step goes to one of their ends, at best an offline one.
+
+        If none of those is a host, another host lists it.
+        """
+        if (guest := await self._guest(view, jobs[0].guest)) is None:
             return
         ends = [job.source for job in jobs if _will_turn(view, job)]
         ends += [node for job in jobs for node in (job.target, job.source)]
-        for node in (*sorted(ends, key=lambda node: node in view.online), *view.online):
+        others = [node.name for node in view.cluster.nodes] if view.cluster else []
+        for node in (*sorted(ends, key=lambda node: node in view.online), *others):
             if host := self.fleet.store.read(partial(host_of, node=node)):
-                await self.pause(host, guest, [job.id for job in jobs])
+                await self.pause(host, guest, [job.id for job in jobs], only_lists=node not in ends)
                 return
         raise ClusterFailed(f"provd cannot pause the job {jobs[0].id}: {register_advice(jobs[0].target)}")
 
-    async def _adopt(self, vmid: int) -> None:
+    def _is_unrecorded(self, vmid: int) -> bool:
         """Until 0.7.0, provd disabled the jobs of a guest with an unfinished step, but without a record."""
+        return bool(self.fleet.store.read(partial(_listed_on, vmid=vmid))) and self._paused(vmid) is None
+
+    async def _adopt(self, vmid: int) -> None:
+        """Record the jobs that an earlier release has disabled."""
         async with self._locks[vmid]:
-            listed_on = self.fleet.store.read(partial(_listed_on, vmid=vmid))
-            if not listed_on or self._paused(vmid) is not None:
-                return
-            view = await ClusterView.read(self.admin)
-            if guest := await self._guest(view, vmid):
+            view = await ClusterView.read(self.admin) if self._is_unrecorded(vmid) else None
+            if view is not None and (guest := await self._guest(view, vmid)):
                 jobs = [evolve(job, disabled=False) for job in view.jobs_of(vmid) if job.disabled]
-                await self.fleet.change(partial(_record_pause, listed_on[0], guest, jobs))
+                for host in self.fleet.store.read(partial(_listed_on, vmid=vmid))[:1]:
+                    await self.fleet.change(partial(_record_pause, host, guest, jobs))
 
     async def _follow(
         self, guest: StoredGuest, existing: Sequence[ReplicationJob]
@@ -268,7 +315,7 @@ class ReplicationGuard:
         if view.cluster is None or not view.cluster.quorate:
             raise ClusterFailed("the cluster has no quorum")
         return next(
-            iter(await remains.read_guests(run_on_node(self.admin, view.online[0]), "", [vmid])), None
+            iter(await remains.read_guests(partial(run_on_any, self.admin, view.online), "", [vmid])), None
         )
 
     async def _note(self, node: str, message: str) -> None:
@@ -291,7 +338,14 @@ def _listed_on(db: Db, vmid: int) -> list[Host]:
     return [hosts.named(db, name) for name, guest in sorted(leftovers.guests_set_aside(db)) if guest == vmid]
 
 
-def _record_pause(host: Host, guest: StoredGuest, jobs: Sequence[ReplicationJob], change: Change) -> None:
+def _record_pause(
+    host: Host,
+    guest: StoredGuest,
+    jobs: Sequence[ReplicationJob],
+    change: Change,
+    *,
+    only_lists: bool = False,
+) -> None:
     db, vmid = change.db, guest.vmid
     before = paused_replication.by_guest(db).get(vmid)
     current, rescue = guest.config.without(["cipassword"]), rescued.of(db, host.id).get(vmid)
@@ -302,6 +356,10 @@ def _record_pause(host: Host, guest: StoredGuest, jobs: Sequence[ReplicationJob]
         paused = PausedReplication(vmid=vmid, settings=settings)
     ends = {node for job in jobs for node in (job.source, job.target)}
     paused = evolve(paused, nodes=tuple(sorted(ends.union(paused.nodes))))
+    if only_lists and host not in _listed_on(db, vmid):
+        paused = evolve(paused, listed_by=host.hostname)
+    elif not only_lists and paused.listed_by == host.hostname:
+        paused = evolve(paused, listed_by="")
     for job in jobs:
         if paused.job(job.id) is None:
             was_enabled = not job.disabled or job.id in leftovers.suspended_jobs(db)

@@ -1,6 +1,7 @@
 """Finds the old volumes of one guest on a node, and renames them."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
+from contextlib import suppress
 from functools import partial
 from itertools import count
 
@@ -14,7 +15,7 @@ from provd.cluster.replace.offers import read_room
 from provd.cluster.replace.remains import Run, StorageDefinition, StoredGuest
 from provd.cluster.status.guest_config import GuestConfig, Volume
 from provd.domain.activity import Event, NewActivity
-from provd.domain.errors import ClusterFailed
+from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.rescue.home import OldVolume, RescuedGuest, Spare
 from provd.domain.rescue.names import dated, is_dated, is_template, without_base
@@ -27,8 +28,10 @@ from provd.store import hosts
 from provd.store.cluster import rescued
 from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
+from provd.system.ssh import Completed
 
 COMMAND_SECONDS = 180.0
+NEXT_NODE_SECONDS = 30.0
 
 
 def host_of(db: Db, node: str) -> Host | None:
@@ -41,6 +44,14 @@ def register_advice(node: str) -> str:
 
 def run_on_node(admin: ClusterAdmin, node: str) -> Run:
     return partial(admin.ask, node, seconds=COMMAND_SECONDS)
+
+
+async def run_on_any(admin: ClusterAdmin, nodes: Sequence[str], command: str) -> Completed:
+    """Run a command for /etc/pve on the first of these nodes that answers. It must be safe to repeat."""
+    for node in nodes[:-1]:
+        with suppress(ClusterFailed, SshFailed):
+            return await admin.ask(node, command, seconds=NEXT_NODE_SECONDS)
+    return await run_on_node(admin, nodes[-1])(command)
 
 
 @frozen(kw_only=True)

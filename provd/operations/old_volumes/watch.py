@@ -7,6 +7,7 @@ import trio
 from attrs import define, field
 
 from provd.domain.duties import Duty, Record
+from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact
 from provd.operations.old_volumes.guard import ReplicationGuard, unprotected
 from provd.preflight.replacement.witnesses import ClusterView
@@ -34,7 +35,7 @@ JOBS = _ON_THE_CLUSTER(
 )
 VOLUMES = _ON_THE_CLUSTER(
     name="volume_protection",
-    done="protected the old volumes of guest {subject}",
+    done="protected the old volumes of guest {subject}, and put its replication jobs back",
     every=timedelta(minutes=10),
     retry=timedelta(minutes=1),
     overdue_after=timedelta(hours=1),
@@ -81,21 +82,27 @@ class OldVolumeWatch:
         is_any_only_disabled = any(not job.is_removed for record in paused.values() for job in record.jobs)
         return online != self._tried_with or (self._has_jobs and (is_any_only_disabled or not is_whole))
 
-    async def _check_jobs(self, _subject: str) -> None:
+    async def _check_jobs(self, _subject: str) -> str:
         """A node can have returned before provd has seen that its guests were taken."""
         online = self._tried_with = self._nodes(Contact.ONLINE)
-        self._has_jobs = bool(await self.guard.admin.replication_jobs(None, avoid=""))
+        self._has_jobs, error = bool(await self.guard.admin.replication_jobs(None, avoid="")), ""
         if self._has_jobs:
             view = await ClusterView.read(self.guard.admin)
             if view.cluster is None or not view.cluster.quorate:  # No guest can move, and no job can run.
-                return
+                return ""
             await self.guard.fleet.authority.require()
-            await self.guard.check_jobs(view, to_online_nodes=online != self._checked_with)
-        self._checked_with = online
+            try:
+                await self.guard.check_jobs(view, to_online_nodes=online != self._checked_with, waits=False)
+            except ClusterFailed as exc:
+                error = str(exc)
+        if not error:
+            self._checked_with = online
         if (removed := self._store.read(paused_replication.replicas)) - self._copied:
-            with trio.move_on_after(COPY_SECONDS):  # Only provd's database knows of these jobs now.
+            # Only provd's database knows of these jobs now. The background job for backups repeats a failure.
+            with trio.move_on_after(COPY_SECONDS):
                 await self.guard.fleet.authority.save_copy()
         self._copied = removed
+        return error
 
     def _guests(self) -> list[str]:
         guests = list(map(str, self._store.read_cached(unprotected))) if self.guard.admin.key else []

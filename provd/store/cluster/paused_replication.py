@@ -28,3 +28,8 @@ def put(db: Db, paused: PausedReplication) -> None:
 
 def forget(db: Db, vmid: int) -> None:
     db.execute("DELETE FROM paused_replication WHERE vmid = ?", (vmid,))
+
+
+def without_copy(db: Db) -> frozenset[tuple[str, int]]:
+    """Return each host that only lists the paused jobs of a guest, with that guest."""
+    return frozenset((paused.listed_by, vmid) for vmid, paused in by_guest(db).items() if paused.listed_by)

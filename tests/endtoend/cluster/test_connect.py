@@ -1,6 +1,8 @@
 """From a provd without a cluster to a new member."""
 
 import json
+import sqlite3
+from contextlib import closing
 
 import pytest
 from attrs import evolve
@@ -313,3 +315,21 @@ async def test_no_ssh_login_stays_open_after_a_disconnection(unconnected, simula
     assert (kept := set(server.sessions))
     await world.call("DELETE", CONNECTION)
     assert not kept & server.sessions
+
+
+async def test_a_disconnection_names_the_temporary_changes_that_stay(unconnected):
+    world, job = unconnected, {"id": "100-0", "target": "pve3", "was_enabled": True, "is_removed": True}
+    await connect(world)
+    await world.stop()
+    with world.cluster.edit() as state:
+        config = {"mp0": "local-lvm:vm-100-disk-1,backup=0", "lock": "create"}
+        state.guests.append(Guest(vmid=100, node="pve1", type="lxc", status="stopped", config=config))
+    with closing(sqlite3.connect(world.database)) as db, db:
+        record = json.dumps({"vmid": 100, "settings": {}, "jobs": [job]})
+        db.execute("INSERT INTO paused_replication VALUES (100, ?)", [record])
+        db.execute("INSERT INTO temporary_options VALUES (100, 'mp0', 'backup', '0', '1')")
+    await world.start()
+    said = (await provd("cluster", "disconnect", "--yes", config=world.lab.configuration)).err
+    assert "guest 100 stays paused (100-0 to pve3)" in said
+    assert "Guest 100 may still have backup=0 in mp0" in said
+    assert world.rows("SELECT * FROM temporary_options") == []

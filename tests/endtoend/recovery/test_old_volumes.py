@@ -20,6 +20,7 @@ from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.test_last_node import install
 from endtoend.updates.small_clusters import run
 from endtoend.world import open_world
+from provd.operations.old_volumes.guard import ReplicationGuard
 from provd.store.database import now, timestamp
 
 HOST, DISK = "/api/hosts/1", "tank:vm-100-disk-0"
@@ -286,6 +287,7 @@ async def test_nodes_that_are_no_hosts_keep_their_newer_data_too(tmp_path):
         assert run_program(lab.machine.root, "pvesr", "delete", "100-0", "--force", "1") == 0
         lab.take_over("pve2")
         await lab.until_targets()
+        assert "set aside" not in str(await lab.world.call("POST", f"{HOST}/rebuild?dry_run=true"))
         await lab.world.member_up("pve1")
         advice = await lab.until_unfinished(r"run `provd ([^`]+)`")
         lab.run_jobs()
@@ -293,6 +295,42 @@ async def test_nodes_that_are_no_hosts_keep_their_newer_data_too(tmp_path):
         await lab.until_targets(pve1=True)
         lab.run_jobs()
         assert "vm-100-disk-0" in await lab.provd("host volumes pve1")
+
+
+@pytest.mark.simulated
+async def test_neither_a_node_without_ssh_nor_a_stuck_guest_delays_a_pause(tmp_path, monkeypatch, simulation):
+    check_jobs = ReplicationGuard.check_jobs
+
+    async def while_busy_with_guest_50(guard, view, **options):
+        if not guard._locks[50].locked():
+            guard._locks[50].acquire_nowait()
+        await check_jobs(guard, view, **options)
+
+    monkeypatch.setattr(ReplicationGuard, "check_jobs", while_busy_with_guest_50)
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+            state.guests.append(Guest(vmid=50, node="pve2", config={"scsi0": "tank:vm-50-disk-0,size=1G"}))
+            state.replication.append(ReplicationJob(id="50-0", guest=50, source="pve2", target="pve3"))
+        sshd = simulation.ssh_servers[lab.world.members["pve1"].root]
+        sshd.close_ports()
+        sshd.drop_sessions()
+        await lab.die()
+        await lab.until_targets(pve1=False, pve2=False, pve3=True)
+
+
+@pytest.mark.simulated
+async def test_a_job_that_waits_is_reported_although_its_step_was_dismissed(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        await lab.rescue()
+        await lab.provd("host unfinished pve3 --dismiss replication_100")
+        with lab.world.cluster.edit() as state:
+            contents.storage_of(state, DISK).free["pve3"] = 1 << 20
+        await lab.world.power_on_member(lab.machine)
+        with trio.fail_after(lab.world.patience):
+            while "lacks 1 GiB for a new replica" not in str(lab.world.rows("SELECT * FROM duties")):
+                await wait_for_change(0.2)
 
 
 async def test_the_old_volume_is_offered_if_the_second_node_dies_too(tmp_path):
