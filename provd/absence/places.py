@@ -11,7 +11,14 @@ from provd.absence.replies import NodeView
 from provd.cluster.servers.uses import of_storages
 from provd.cluster.status.guest_config import GuestConfig, Volume, holds_data
 from provd.cluster.storage.layout import ClusterLayout, NodeLayout
-from provd.cluster.storage.location import Location, backups_in, locate, locate_server, locate_service
+from provd.cluster.storage.location import (
+    Location,
+    backups_in,
+    locate,
+    locate_path,
+    locate_server,
+    locate_service,
+)
 from provd.cluster.storage.survival import Loss, Survival, survives
 from provd.domain.cluster.cluster import Guest, Storage
 from provd.domain.cluster.servers import Role, Servers, Service, literal
@@ -134,7 +141,7 @@ class Places:
                     guest=guest,
                     key=one.key,
                     name=real if one.is_mapped else one.path,
-                    place=self._place(locate(one.path, guest.node, self._layout)),
+                    place=self._place(locate_path(one.path, guest.node, self._layout)),
                     stays_behind=True,
                     is_data=holds_data(real),
                     is_open=runs and not (one.is_mapped and is_here),
@@ -180,7 +187,7 @@ class Places:
 
     def _place(self, location: Location) -> Place:
         serving = [guest for guest in self.facts.guests if guest.vmid in location.guests]
-        if serving and not self.facts.is_this_host(location.exported_by):
+        if serving and not location.is_exported_by(self.facts.name):
             return Place(guest=serving[0])
         for target in map(self._place, location.targets):
             if target.on_node or target.guest:
@@ -209,7 +216,7 @@ class Places:
 
     @cached_property
     def _loss(self) -> Loss:
-        """A move erases nothing, but leaves the system disks behind. Each disk that is in doubt is lost."""
+        """The disks that the node loses, with each one that is in doubt. A move loses the system disks."""
         name, contents, chosen = self.facts.name, self.facts.contents, self.absence.erased_disks
         if self.absence.is_move:
             knows_system = any(RUNNING_SYSTEM in held for held in contents.values())

@@ -111,7 +111,7 @@ class Aftermath(FateReader):
             each = [self._on_server(server, one) for one in self.holders(server, place)]
             worst = max((one.origin for one in each), key=list(Origin).index, default=Origin.NOTHING)
             return Left(worst, min((one.data_at for one in each if one.data_at), default=None))
-        if location.exported_by != self.node.lower():
+        if not location.is_exported_by(self.node):
             if self._may_stop(storage, location):
                 return Left(Origin.UNKNOWN)
             # The running node can know better than its saved settings.

@@ -106,7 +106,7 @@ class Death:
 
     def is_server_of(self, place: str, node: str) -> bool:
         """Whether the node itself serves a storage, a volume, or a path of `node`."""
-        return self.today.locate(place, node).exported_by == self.node.lower()
+        return self.today.locate(place, node).is_exported_by(self.node)
 
     @cached_property
     def _services(self) -> list[Service]:

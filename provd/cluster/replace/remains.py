@@ -12,7 +12,7 @@ from attrs.filters import include
 from provd.cluster.api.responses import parse, rows, with_underscores
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.guest_config import GuestConfig, Volume
-from provd.cluster.status.survey_parse import StorageRow
+from provd.cluster.status.survey_parse import ContentDirs, StorageRow
 from provd.domain.cluster.cluster import Storage, program_of
 from provd.domain.disks.file_systems import is_shared
 from provd.domain.errors import ClusterFailed
@@ -134,7 +134,7 @@ class StorageDefinition:
     export: str = ""
     share: str = ""
     datastore: str = ""
-    content_dirs: str = ""
+    content_dirs: ContentDirs = ""
     namespace: str = ""
     encryption_key: str = ""
     """Its fingerprint."""

@@ -20,7 +20,7 @@ from provd.cluster.status.affinity import RuleRow, StatusRow, affinities
 from provd.cluster.status.capacity import OpenNode, read_capacities
 from provd.cluster.status.guest_config import GuestConfig
 from provd.cluster.status.refused_targets import refused_targets
-from provd.cluster.status.survey_parse import JobRow
+from provd.cluster.status.survey_parse import ContentDirs, JobRow
 from provd.domain.cluster.cluster import Guest, ReplicationJob
 from provd.domain.cluster.migration import Affinity, Capacity, Migration, Migrations
 from provd.domain.text.untrusted_json import one_line
@@ -101,7 +101,7 @@ class PathRow:
 
     storage: str
     path: str = ""
-    content_dirs: str = ""
+    content_dirs: ContentDirs = ""
 
     @property
     def snippets(self) -> str:

@@ -8,12 +8,12 @@ import re
 from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from datetime import UTC, datetime
 from ipaddress import ip_address
-from typing import Any
+from typing import Annotated, Any
 
 from attrs import frozen
 
 from provd.cluster.api.member import ClusterStatus, ConfigNode
-from provd.cluster.api.responses import parse, rows, unexpected
+from provd.cluster.api.responses import parse, parse_line, rows, unexpected
 from provd.domain.cluster.cluster import (
     Cluster,
     Guest,
@@ -128,6 +128,16 @@ class JobStatusRow:
     pid: int = 0
 
 
+def _content_dirs(value: object) -> str:
+    """Return `backup=own,iso=cds`. Most releases send an object here, although their schema says text."""
+    if isinstance(value, dict):
+        value = ",".join(f"{content}={directory}" for content, directory in value.items())
+    return parse_line(value, str)
+
+
+ContentDirs = Annotated[str, _content_dirs]
+
+
 @frozen(kw_only=True)
 class StorageRow:
     storage: str
@@ -147,7 +157,7 @@ class StorageRow:
     pool: str = ""
     vgname: str = ""
     path: str = ""
-    content_dirs: str = ""
+    content_dirs: ContentDirs = ""
 
     def parsed(self) -> Storage:
         portal = re.sub(r"^(\[.*\]|[^:]*):\d+$", r"\1", self.portal)

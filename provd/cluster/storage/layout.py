@@ -6,7 +6,7 @@ from pathlib import PurePosixPath
 from types import MappingProxyType
 from typing import Self
 
-from attrs import Factory, evolve, frozen
+from attrs import Factory, evolve, field, frozen
 
 from provd.cluster.servers.uses import FILE_SERVER, server_of
 from provd.domain.cluster.cluster import Storage
@@ -22,9 +22,9 @@ SYSTEM_MOUNTS = frozenset({"/", "/boot", "/boot/efi", "/usr", "/var", "/proc"})
 class Mount:
     source: str = ""
     type: str = ""
-    """Empty in saved settings."""
+    """Its file system. Saved settings only have that for the mounts in /etc/fstab."""
     address: str = ""
-    """That of its file server."""
+    """The address of its file server, if that is known."""
     storage: str = ""
     """The storage for which Proxmox VE mounts it, if only that is known."""
 
@@ -42,7 +42,7 @@ class Mount:
 
 @frozen(kw_only=True)
 class NodeLayout:
-    """Where things are on one node. What is empty is unknown. All names are untrusted text."""
+    """Where things are on one node. An unread field has its default. All names are untrusted text."""
 
     addresses: frozenset[str] = frozenset()
     neighbours: Mapping[str, str] = MappingProxyType({})
@@ -56,7 +56,7 @@ class NodeLayout:
     contents: Mapping[str, Collection[Content]] = MappingProxyType({})
     """What is on each disk, by its device."""
     disks: Collection[Disk] = ()
-    """They tell the names in /dev/disk if the node cannot be asked."""
+    """The disks with their serial numbers, which resolve a link in /dev/disk without `paths`."""
     system_devices: frozenset[str] | None = None
     """All names of the block devices on the disks of the root file system. None: they were not listed."""
 
@@ -95,10 +95,20 @@ class ClusterLayout:
     storages: Mapping[str, Storage] = MappingProxyType({})
     servers: Servers = Factory(Servers)
     nodes: Mapping[str, NodeLayout] = MappingProxyType({})
-    """By name, in lower case."""
+    """The nodes that were read, by name in lower case."""
+    _identified: dict[Service, tuple[Service, tuple[int, ...]]] = field(init=False, factory=dict)
 
     def of(self, node: str) -> NodeLayout:
-        return self.nodes.get(node.lower(), NodeLayout())
+        """Return the layout of a node. If it was not read, that only has the shares that it should mount."""
+        own = self.nodes.get(node.lower())
+        return own or NodeLayout().with_shares(node, self.servers.services, self.storages.values())
+
+    def identify(self, service: Service) -> tuple[Service, tuple[int, ...]]:
+        """Return the service with its addresses, and the guests that have them."""
+        if service not in self._identified:
+            resolved = self.resolve(service)
+            self._identified[service] = resolved, tuple(self.servers.guests_at(resolved))
+        return self._identified[service]
 
     def resolve(self, service: Service) -> Service:
         """Add the IP and MAC addresses that the nodes see now, or else those that were recorded."""
@@ -112,7 +122,7 @@ class ClusterLayout:
 
 
 def is_system_device(source: str, system_devices: Collection[str], root_pool: str) -> bool:
-    """Whether a device or dataset is one of these devices, in the root pool or in the installer's group."""
+    """Whether a device or dataset is one of these devices, in the root pool or in the group `pve`."""
     name = re.sub(r"/dev/disk/by-(\w+)/", lambda by: f"{by[1].upper()}=", source.replace('"', ""))
     in_pool = bool(root_pool) and name.removeprefix("/dev/zvol/").split("/")[0] == root_pool
-    return in_pool or name in system_devices or name.startswith(("/dev/pve/", "/dev/mapper/pve-"))
+    return in_pool or name in system_devices or bool(re.match(r"/dev/pve/|/dev/mapper/pve-(?!-)", name))

@@ -24,7 +24,7 @@ _IN_MEMORY = ("tmpfs", "ramfs")
 
 @frozen(kw_only=True)
 class Location:
-    """Where some data is. The default is a place outside each node and guest, such as Ceph."""
+    """Where some data is. The default needs no certain node or guest, as for a NAS, Ceph or /etc/pve."""
 
     node: str = ""
     """The node that has it, in lower case."""
@@ -33,17 +33,20 @@ class Location:
     data_disks: frozenset[str] = frozenset()
     """The other disks of that node that it is known to be on."""
     may_be_shared: bool = False
-    """It is marked as shared, and a disk of a SAN looks like a local one."""
+    """It is marked as shared, so its disk may belong to a SAN. `survives` takes it for a local one."""
     targets: tuple["Location", ...] = ()
     """The iSCSI targets that it may be on. With multipath, a volume group does not name its own."""
     exported_by: str = ""
     """The node that is its file server, in lower case."""
     guests: tuple[int, ...] = ()
-    """The guests that serve it. A node can be a guest too."""
+    """The guests that serve it. If the owner has named its server, it can also have a `node`."""
     unknown_server: str = ""
     """Its file server, if provd cannot tell whether that is a node, a guest or another machine."""
     share: str = ""
     """The mount point of its share, if it was reached through one."""
+
+    def is_exported_by(self, node: str) -> bool:
+        return bool(node) and self.exported_by == node.lower()
 
     def needs(self, node: str) -> bool:
         """Whether it is out of reach while this node is off."""
@@ -54,13 +57,13 @@ def locate(volume: str, node: str, layout: ClusterLayout) -> Location:
     """Return where `STORAGE:NAME`, a whole storage or a path is, as this node sees it."""
     node, storage = node.lower(), layout.storages.get(volume.partition(":")[0])
     if storage is None:
-        return _of_path(volume, node, layout)
-    served = locate_server(storage, node, layout)
+        return locate_path(volume, node, layout)
     if storage.server or storage.base:
-        return served
-    # The owner can name the server of any storage.
+        return locate_server(storage, node, layout)
     found = _without_server(storage, volume, node, layout)
-    return evolve(found, guests=served.guests or found.guests)
+    # The owner can name the server of any storage.
+    named = locate_server(storage, node, layout).guests if layout.servers.corrections else ()
+    return evolve(found, guests=named) if named else found
 
 
 def backups_in(storage: str) -> str:
@@ -76,20 +79,42 @@ def locate_server(storage: Storage, node: str, layout: ClusterLayout) -> Locatio
 
 def locate_service(service: Service, export: str, node: str, layout: ClusterLayout) -> Location:
     """Return where an export of a machine on the network is, as this node sees that machine."""
-    service = layout.resolve(service)
-    guests = tuple(layout.servers.guests_at(service))
+    service, guests = layout.identify(service)
     nodes = (name for name, other in layout.nodes.items() if service.is_machine(name, other.addresses))
     if server := node.lower() if service.names & _LOOPBACK else next(nodes, ""):
-        found = _of_path(export, server, layout, follows_shares=False)
+        found = locate_path(export, server, layout, is_export=True)
         return evolve(found, exported_by=server, guests=guests, share="")
     is_known = service.macs or guests or service.names & _LOOPBACK
     return Location(guests=guests, unknown_server="" if is_known else service.host)
 
 
+def locate_path(path: str, node: str, layout: ClusterLayout, *, is_export: bool = False) -> Location:
+    """Return where a file, a device, or a name in `NodeLayout.paths` is on this node."""
+    node, own = node.lower(), layout.of(node)
+    real = own.paths.get(path, path)
+    if real.startswith("/dev/"):
+        return _of_device(path, node, own)
+    if real.startswith("/etc/pve/"):
+        return Location()
+    if not real.startswith("/") or not (point := own.mount_point_of(real)):
+        return Location(node=node)
+    mount = own.mounts[point]
+    if is_shared_without_server(mount.type):
+        return Location(share=point)
+    if not mount.storage and not mount.server:
+        return _of_file_system(point, node, own)
+    if is_export:  # The node passes on the share of another server, which may be one of its guests.
+        return Location(node=node)
+    if mount.storage:
+        return evolve(locate_server(layout.storages[mount.storage], node, layout), share=point)
+    service = Service(role=Role.STORAGE, host=mount.server)
+    return evolve(locate_service(service, mount.export, node, layout), share=point)
+
+
 def _without_server(storage: Storage, volume: str, node: str, layout: ClusterLayout) -> Location:
     own = layout.of(node)
     if storage.is_directory:
-        return _of_path(storage.path_of(volume), node, layout)
+        return locate_path(storage.path_of(volume), node, layout)
     if storage.kind == "zfspool":
         return _of_device(f"/dev/zvol/{storage.pool}", node, own)
     if storage.kind not in ("lvm", "lvmthin"):
@@ -103,28 +128,6 @@ def _without_server(storage: Storage, volume: str, node: str, layout: ClusterLay
         may_be_shared=storage.pool != "pve",
         targets=tuple(locate_server(target, node, layout) for target in targets),
     )
-
-
-def _of_path(path: str, node: str, layout: ClusterLayout, *, follows_shares: bool = True) -> Location:
-    own = layout.of(node)
-    real = own.paths.get(path, path)
-    if real.startswith("/dev/"):
-        return _of_device(path, node, own)
-    if real.startswith("/etc/pve/"):
-        return Location()
-    if not real.startswith("/") or not (point := own.mount_point_of(real)):
-        return Location(node=node)
-    mount = own.mounts[point]
-    if is_shared_without_server(mount.type):
-        return Location(share=point)
-    if not mount.storage and not mount.server:
-        return _of_file_system(point, node, own)
-    if not follows_shares:
-        return Location()
-    if mount.storage:
-        return evolve(locate_server(layout.storages[mount.storage], node, layout), share=point)
-    service = Service(role=Role.STORAGE, host=mount.server)
-    return evolve(locate_service(service, mount.export, node, layout), share=point)
 
 
 def _of_file_system(point: str, node: str, own: NodeLayout) -> Location:

@@ -29,6 +29,7 @@ class Survival(Enum):
 
 
 def survives(location: Location, loss: Loss) -> Survival:
+    """Return whether the data still exists after the loss. It can be out of reach all the same."""
     if location.guests and all(vmid in loss.guests for vmid in location.guests):
         return Survival.WITH_GUEST
     if any(survives(target, loss) is not Survival.YES for target in location.targets):

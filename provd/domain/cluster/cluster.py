@@ -253,7 +253,7 @@ class Storage:
     def path_of(self, volume: str) -> str:
         """The file or directory of a volume like `local:100/vm-100-disk-0.qcow2`, on a storage with a path.
 
-        The name of a linked clone begins with that of its base. `local` is the storage's own directory.
+        The name of a linked clone begins with that of its base. A storage's ID alone gives `path`.
         """
         if ":" not in volume:
             return self.path

@@ -1,9 +1,9 @@
-"""Which file systems keep their data on other machines, by their type in /proc/mounts."""
+"""Which file systems keep their data on other machines, by their type in /proc/mounts or /etc/fstab."""
 
 import re
 
 _DISTRIBUTED = re.compile(
-    r"ocfs2|gfs2|ceph|lustre|beegfs|fuse\.(ceph.*|glusterfs|mfs|moosefs|juicefs|seaweedfs)"
+    r"ocfs2|gfs2|ceph|lustre|beegfs|glusterfs|fuse\.(ceph.*|glusterfs|mfs|moosefs|juicefs|seaweedfs)"
 )
 _OF_A_SERVER = re.compile(r"nfs4?|cifs|smb3|fuse\.(sshfs|rclone)")
 _OF_THE_HYPERVISOR = re.compile(r"virtiofs|9p")

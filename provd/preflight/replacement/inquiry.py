@@ -46,7 +46,7 @@ class Inquiry:
         return locate(volume, node, self.layout)
 
     def saved_place(self, volume: str, home: str) -> Place:
-        """Return what the saved settings tell about a volume, a storage or a path of this node."""
+        """Return what the saved settings tell about a volume, storage or path. They know no other home."""
         return self.dead.place_of(self.locate(volume, home), home) if home == self.node else Place.UNKNOWN
 
     def has_died(self, place: str, node: str) -> bool:
@@ -65,7 +65,8 @@ class Inquiry:
         return [one for one in listed if one.vmid == guest.vmid and one.kind == guest.kind]
 
     def is_served_by_dead(self, place: str, *nodes: str) -> bool:
-        """Whether the dead node is the file server of a storage or path for one of these nodes, or of all."""
+        """Whether the dead node serves a storage or path to one of these nodes, or without nodes to any."""
+        if self.node in self.view.online:
+            return False
         seen_from = nodes or (self.node, *self.view.online)
-        servers = (self.locate(place, node).exported_by for node in seen_from)
-        return self.node not in self.view.online and self.node.lower() in filter(None, servers)
+        return any(self.locate(place, node).is_exported_by(self.node) for node in seen_from)

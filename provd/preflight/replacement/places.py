@@ -16,7 +16,7 @@ from provd.domain.disks.recognition import find_again, stable_name
 from provd.domain.hosts import Host
 from provd.domain.machines.hardware import Disk
 from provd.profile.restore.changes import machine_of
-from provd.profile.restore.mounts import Devices, mounted
+from provd.profile.restore.mounts import Devices, mounted, unescape
 from provd.profile.restore.settings import Settings
 
 
@@ -31,19 +31,10 @@ class DeadNode:
     def in_cluster(
         self, name: str, storages: Mapping[str, StorageDefinition], servers: Servers
     ) -> ClusterLayout:
-        """Return the layout of its cluster. Of the other nodes, it only has the shares that they mount."""
+        """Return the layout of its cluster, in which only this node has disks."""
         parsed = {storage.storage: storage.parsed() for storage in storages.values()}
-        nodes = {name.lower(): self._layout}
-        nodes |= {service.node: NodeLayout() for service in servers.services if service.node not in nodes}
-        return ClusterLayout(
-            storages=parsed,
-            servers=servers,
-            nodes={
-                node: layout.with_shares(node, servers.services, parsed.values())
-                for node, layout in nodes.items()
-                if node
-            },
-        )
+        own = self._layout.with_shares(name, servers.services, parsed.values())
+        return ClusterLayout(storages=parsed, servers=servers, nodes={name.lower(): own} if name else {})
 
     def place_of(self, location: Location, name: str) -> Place:
         """Return what has become of a location. A share that it had mounted counts as a data disk."""
@@ -62,9 +53,12 @@ class DeadNode:
         if self.settings is None:
             return NodeLayout(addresses=self.addresses)
         disks = disks_of(self.settings)
+        types = {unescape(point): kind for _, point, kind in self.settings.rows("etc/fstab", 3)}
         return NodeLayout(
             addresses=self.addresses,
-            mounts={point: Mount(source) for point, source in mounted(self.settings).items()},
+            mounts={
+                point: Mount(source, types.get(point, "")) for point, source in mounted(self.settings).items()
+            },
             contents={disk.device: disk.contents or () for disk in disks},
             disks=disks,
             system_devices=Devices.of(self.settings).system,

@@ -3,8 +3,11 @@
 import pytest
 from attrs import evolve
 
+from provd.cluster.api.responses import parse
 from provd.cluster.replace.remains import StorageDefinition
 from provd.cluster.status.machine import Machine
+from provd.cluster.status.migrations import PathRow
+from provd.cluster.status.survey_parse import StorageRow
 from provd.cluster.storage.layout import ClusterLayout, Mount, NodeLayout
 from provd.cluster.storage.location import backups_in, locate
 from provd.cluster.storage.survival import Loss, Survival, survives
@@ -23,7 +26,12 @@ DISKS = tuple(Disk(device=f"/dev/sd{letter}", serial=f"SERIAL{letter}") for lett
 CONTENTS = {
     "/dev/sda": (RUNNING_SYSTEM, Content(LVM, "pve"), Content(ZFS, "fast"), Content(ZFS, "spanning")),
     "/dev/sdb": (Content("ext4", mount_point="/mnt/data"), Content("ext4", mount_point="/var/lib/vz/dump")),
-    "/dev/sdc": (Content(ZFS, "tank"), Content(ZFS, "mirror"), Content(ZFS, "spanning")),
+    "/dev/sdc": (
+        Content("xfs", mount_point="/mnt/media"),
+        Content(ZFS, "tank"),
+        Content(ZFS, "mirror"),
+        Content(ZFS, "spanning"),
+    ),
     "/dev/sdd": (Content(LVM, "vg"), Content(ZFS, "mirror"), Content("ext4", mount_point="/usr")),
 }
 MOUNTS = {
@@ -37,6 +45,8 @@ MOUNTS = {
     "/mnt/nas": "10.0.0.50:/vms",
     "/mnt/self": "10.0.0.3:/srv/vms",
     "/mnt/files": "//10.0.0.60/share",
+    "/mnt/gluster": "localhost:/gv0",
+    "/mnt/media": "/dev/mapper/pve--data-media",
 }
 STORAGES = {
     name: StorageDefinition(storage=name, **settings)
@@ -51,6 +61,8 @@ STORAGES = {
         "nas": {"type": "nfs", "server": "10.0.0.50", "export": "/vms"},
         "own-system": {"type": "nfs", "server": "10.0.0.3", "export": "/srv/vms"},
         "own-tank": {"type": "nfs", "server": "localhost", "export": "/tank/vms"},
+        "passed-on": {"type": "nfs", "server": "10.0.0.3", "export": "/mnt/files/vms"},
+        "files": {"type": "nfs", "server": "10.0.0.60", "export": "/vms"},
         "in-guest": {"type": "pbs", "server": "10.0.0.60", "datastore": "main"},
         "vendor": {"type": "of-a-vendor"},
     }.items()
@@ -68,7 +80,13 @@ LOSSES = (
 def dead(new_disks=None):
     rows = "".join(f"{point} {source}\n" for point, source in MOUNTS.items())
     settings = with_machine(
-        Settings({"provd/mounts": Entry.of(rows)}), Machine(Identity(disks=DISKS), CONTENTS)
+        Settings(
+            {
+                "provd/mounts": Entry.of(rows),
+                "etc/fstab": Entry.of("localhost:/gv0 /mnt/gluster glusterfs defaults 0 0"),
+            }
+        ),
+        Machine(Identity(disks=DISKS), CONTENTS),
     )
     return DeadNode(settings, new_disks, ADDRESSES)
 
@@ -79,6 +97,7 @@ def saved(servers=SERVERS):
 
 def running(servers=SERVERS):
     mounts = {point: Mount(source) for point, source in MOUNTS.items()}
+    mounts["/mnt/gluster"] = Mount("localhost:/gv0", "fuse.glusterfs")
     return ClusterLayout(
         storages={name: storage.parsed() for name, storage in STORAGES.items()},
         servers=servers,
@@ -93,17 +112,25 @@ def running(servers=SERVERS):
         ("local:100/vm-100-disk-0.raw claimed local-lvm fast own-system moved:backup/", [NO, NO, NO]),
         ("/srv /usr/share/data /mnt/ram/a /mnt/self/a /dev/sda4 /dev/pve/own /dev/zvol/fast/a", [NO, NO, NO]),
         ("local:backup/ vg /mnt/data/a /dev/sdb3 /dev/vg/own", [YES, YES, NO]),
-        ("tank own-tank /tank/a /dev/zvol/tank/a", [YES, NO, NO]),
+        ("tank own-tank /mnt/media/a /tank/a /dev/zvol/tank/a", [YES, NO, NO]),
         ("mirror", [YES, UNKNOWN, NO]),
         ("spanning", [UNKNOWN, NO, NO]),
-        ("new vendor undefined:vm-100-disk-0 /mnt/bound/a /dev/sdz", [UNKNOWN, UNKNOWN, NO]),
-        ("nas ceph /mnt/nas/a", [YES, YES, YES]),
+        ("new vendor passed-on undefined:vm-100-disk-0 /mnt/bound/a /dev/sdz", [UNKNOWN, UNKNOWN, NO]),
+        ("nas ceph /mnt/nas/a /mnt/gluster/a", [YES, YES, YES]),
         ("in-guest /mnt/files/a", [WITH_GUEST] * 3),
     ],
 )
 def test_survival_of_the_system_disk_of_one_more_disk_and_of_the_machine(layout, volumes, expected):
     for volume in volumes.split():
         assert [survives(locate(volume, "PVE3", layout()), loss) for loss in LOSSES] == expected, volume
+
+
+@pytest.mark.parametrize("directories", ["backup=own", {"backup": "own"}])
+def test_a_storage_names_its_directories_as_text_or_as_an_object(directories):
+    row = {"storage": "local", "type": "dir", "path": "/var/lib/vz", "content_dirs": directories}
+    for shape in (StorageRow, StorageDefinition):
+        assert parse(shape, row, "a test").parsed().path_of(backups_in("local")) == "/var/lib/vz/own"
+    assert parse(PathRow, row, "a test").content_dirs == "backup=own"
 
 
 @pytest.mark.parametrize("volume", ["local", "local-lvm", "tank", "own-tank", "/srv", "/dev/sda"])
@@ -113,7 +140,14 @@ def test_nothing_is_known_to_survive_on_a_node_that_was_never_read(volume):
 
 
 @pytest.mark.parametrize(
-    ("volume", "expected"), [("tank", YES), ("own-tank", YES), ("own-system", NO), ("in-guest", WITH_GUEST)]
+    ("volume", "expected"),
+    [
+        ("tank", YES),
+        ("own-tank", YES),
+        ("own-system", NO),
+        ("in-guest", WITH_GUEST),
+        ("/mnt/pve/files/a", WITH_GUEST),
+    ],
 )
 def test_another_node_only_loses_what_this_one_serves(volume, expected):
     assert survives(locate(volume, "pve1", saved()), SYSTEM_DISK) is expected
