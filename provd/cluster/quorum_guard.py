@@ -23,7 +23,7 @@ JOIN_SECONDS = 3600
 """The same for a join, whose undo takes the vote away again. provd ends that guard itself if it can."""
 
 LEAVE_SECONDS = 30
-"""The same for a leaving node that has a majority of its own. provd stops its corosync within that time."""
+"""The same for a leaving node that has most of the votes. It runs no guest, and is about to stop."""
 
 _GUARD = files(__package__).joinpath("quorum_guard.sh").read_text()
 _PID_FILE = '"${PROVD_ROOT:-}/run/provd-quorum-guard/pid"'

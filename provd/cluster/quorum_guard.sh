@@ -22,6 +22,8 @@ while sleep "$pause" && read -r pid <"$pid_file" && [ "$pid" = $$ ]; do
         [ $((seconds_online += pause)) -lt "$stable_seconds" ] || break
     elif has Quorate No && has "Expected votes" "$all_votes"; then
         seconds_online=0
+        # A node with most of the votes keeps its own quorum if it returns and is then cut off.
+        [ "$all_votes" -le $((2 * own_votes)) ] || stable_seconds=0
         pvecm expected "$own_votes"
     fi
 done
