@@ -2,13 +2,23 @@
 
 from datetime import timedelta
 from types import SimpleNamespace
+from unittest.mock import AsyncMock
 
 import pytest
 
-from provd.operations.steps.confirmation import is_recent
+from provd.domain.machines.power import PowerState
+from provd.operations.steps.confirmation import is_recent, why_ended
 from provd.store.database import now
 
 
 @pytest.mark.parametrize(("hours_ago", "counts"), [(0, True), (11, True), (13, False), (-1, False)])
 def test_it_ends_after_twelve_hours_or_if_the_clock_was_set_back(hours_ago, counts):
     assert is_recent(SimpleNamespace(started_at=now() - timedelta(hours=hours_ago))) == counts
+
+
+@pytest.mark.parametrize(("power", "has_ended"), [(None, True), (PowerState.OFF, False)])
+async def test_only_a_power_driver_helps_after_the_clock_was_set_back(power, has_ended):
+    context = AsyncMock(operation=SimpleNamespace(started_at=now() + timedelta(hours=1)), node="pve3")
+    context.fleet.store.read = lambda _: False
+    context.services.old_machines.power_of.return_value = power, ""
+    assert ("clock was set back" in await why_ended(context)) == has_ended

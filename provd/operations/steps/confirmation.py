@@ -21,8 +21,11 @@ CLOCK_SKEW_SECONDS = 10
 
 def is_recent(operation: Operation) -> bool:
     """Whether an operation that resumes may still rely on the confirmation that it began with."""
-    age = now() - operation.started_at  # A clock that was set back does not tell how long ago that was.
-    return -timedelta(seconds=CLOCK_SKEW_SECONDS) < age < RESUMES_WITHIN
+    return not _is_clock_set_back(operation) and now() - operation.started_at < RESUMES_WITHIN
+
+
+def _is_clock_set_back(operation: Operation) -> bool:
+    return now() < operation.started_at - timedelta(seconds=CLOCK_SKEW_SECONDS)
 
 
 async def record_sign_of_life(context: Context) -> None:
@@ -33,14 +36,16 @@ async def record_sign_of_life(context: Context) -> None:
 
 async def why_ended(context: Context, *, has_cluster: bool = True) -> str:
     """Return why the node no longer counts as off, or an empty string. Raises `ClusterFailed`."""
+    reason = f"{context.node} has run since this operation began, and may still run guests."
     if not await _is_recorded(context):
-        if not (has_cluster and await _has_new_heartbeat(context)):
+        if _is_clock_set_back(context.operation):
+            reason = f"The clock was set back, so provd cannot tell whether {context.node} has stayed off."
+        elif has_cluster and await _has_new_heartbeat(context):
+            await record_sign_of_life(context)
+        else:
             return ""
-        await record_sign_of_life(context)
     power, _ = await context.services.old_machines.power_of(context.host)
-    if power is PowerState.OFF:
-        return ""
-    return f"{context.node} has run since this operation began, and may still run guests."
+    return "" if power is PowerState.OFF else reason
 
 
 async def _is_recorded(context: Context) -> bool:
