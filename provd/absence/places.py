@@ -187,7 +187,7 @@ class Places:
 
     def _place(self, location: Location) -> Place:
         serving = [guest for guest in self.facts.guests if guest.vmid in location.guests]
-        if serving and not location.is_exported_by(self.facts.name):
+        if serving and not (location.node and location.is_exported_by(self.facts.name)):
             return Place(guest=serving[0])
         for target in map(self._place, location.targets):
             if target.on_node or target.guest:

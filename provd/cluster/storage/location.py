@@ -18,6 +18,9 @@ from provd.domain.disks.file_systems import is_shared_without_server
 from provd.domain.disks.names import whole_disk
 from provd.domain.disks.recognition import is_called
 
+MOST_HOPS = 3
+"""A node can pass on the share of another server. After so many nodes, provd assumes a loop."""
+
 _LOOPBACK = frozenset({"localhost", "127.0.0.1", "::1"})
 _IN_MEMORY = ("tmpfs", "ramfs")
 
@@ -71,24 +74,26 @@ def backups_in(storage: str) -> str:
     return f"{storage}:backup/"
 
 
-def locate_server(storage: Storage, node: str, layout: ClusterLayout) -> Location:
+def locate_server(storage: Storage, node: str, layout: ClusterLayout, hops: int = 0) -> Location:
     """Return where a storage is that names its server, or is on top of such a storage."""
     export = layout.storages.get(storage.base, storage).export
-    return locate_service(of_storage(storage, layout.storages), export, node, layout)
+    return locate_service(of_storage(storage, layout.storages), export, node, layout, hops)
 
 
-def locate_service(service: Service, export: str, node: str, layout: ClusterLayout) -> Location:
+def locate_service(
+    service: Service, export: str, node: str, layout: ClusterLayout, hops: int = 0
+) -> Location:
     """Return where an export of a machine on the network is, as this node sees that machine."""
     service, guests = layout.identify(service)
     nodes = (name for name, other in layout.nodes.items() if service.is_machine(name, other.addresses))
     if server := node.lower() if service.names & _LOOPBACK else next(nodes, ""):
-        found = locate_path(export, server, layout, is_export=True)
-        return evolve(found, exported_by=server, guests=guests, share="")
+        found = locate_path(export, server, layout, hops + 1)
+        return evolve(found, exported_by=server, guests=found.guests or guests, share="")
     is_known = service.macs or guests or service.names & _LOOPBACK
     return Location(guests=guests, unknown_server="" if is_known else service.host)
 
 
-def locate_path(path: str, node: str, layout: ClusterLayout, *, is_export: bool = False) -> Location:
+def locate_path(path: str, node: str, layout: ClusterLayout, hops: int = 0) -> Location:
     """Return where a file, a device, or a name in `NodeLayout.paths` is on this node."""
     node, own = node.lower(), layout.of(node)
     real = own.paths.get(path, path)
@@ -103,12 +108,12 @@ def locate_path(path: str, node: str, layout: ClusterLayout, *, is_export: bool 
         return Location(share=point)
     if not mount.storage and not mount.server:
         return _of_file_system(point, node, own)
-    if is_export:  # The node passes on the share of another server, which may be one of its guests.
+    if hops == MOST_HOPS:
         return Location(node=node)
     if mount.storage:
-        return evolve(locate_server(layout.storages[mount.storage], node, layout), share=point)
+        return evolve(locate_server(layout.storages[mount.storage], node, layout, hops), share=point)
     service = Service(role=Role.STORAGE, host=mount.server)
-    return evolve(locate_service(service, mount.export, node, layout), share=point)
+    return evolve(locate_service(service, mount.export, node, layout, hops), share=point)
 
 
 def _without_server(storage: Storage, volume: str, node: str, layout: ClusterLayout) -> Location:

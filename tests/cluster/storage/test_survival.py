@@ -44,6 +44,7 @@ MOUNTS = {
     "/mnt/bound": "/srv/photos",
     "/mnt/nas": "10.0.0.50:/vms",
     "/mnt/self": "10.0.0.3:/srv/vms",
+    "/mnt/loop": "10.0.0.3:/mnt/loop",
     "/mnt/files": "//10.0.0.60/share",
     "/mnt/gluster": "localhost:/gv0",
     "/mnt/media": "/dev/mapper/pve--data-media",
@@ -62,6 +63,7 @@ STORAGES = {
         "own-system": {"type": "nfs", "server": "10.0.0.3", "export": "/srv/vms"},
         "own-tank": {"type": "nfs", "server": "localhost", "export": "/tank/vms"},
         "passed-on": {"type": "nfs", "server": "10.0.0.3", "export": "/mnt/files/vms"},
+        "loop": {"type": "nfs", "server": "10.0.0.3", "export": "/mnt/loop"},
         "files": {"type": "nfs", "server": "10.0.0.60", "export": "/vms"},
         "in-guest": {"type": "pbs", "server": "10.0.0.60", "datastore": "main"},
         "vendor": {"type": "of-a-vendor"},
@@ -115,9 +117,9 @@ def running(servers=SERVERS):
         ("tank own-tank /mnt/media/a /tank/a /dev/zvol/tank/a", [YES, NO, NO]),
         ("mirror", [YES, UNKNOWN, NO]),
         ("spanning", [UNKNOWN, NO, NO]),
-        ("new vendor passed-on undefined:vm-100-disk-0 /mnt/bound/a /dev/sdz", [UNKNOWN, UNKNOWN, NO]),
+        ("new vendor loop undefined:vm-100-disk-0 /mnt/bound/a /dev/sdz", [UNKNOWN, UNKNOWN, NO]),
         ("nas ceph /mnt/nas/a /mnt/gluster/a", [YES, YES, YES]),
-        ("in-guest /mnt/files/a", [WITH_GUEST] * 3),
+        ("in-guest passed-on /mnt/files/a", [WITH_GUEST] * 3),
     ],
 )
 def test_survival_of_the_system_disk_of_one_more_disk_and_of_the_machine(layout, volumes, expected):
