@@ -15,6 +15,7 @@ from provd.domain.errors import Conflict, Invalid, ProvdError
 from provd.domain.hosts import HostId
 from provd.domain.installation.products import Product
 from provd.domain.operations import Operation
+from provd.domain.text.wording import listed
 from provd.operations.rebuild import RebuildRequest, RebuildStarter, check_selection
 from provd.preflight.facts import Facts
 from provd.preflight.preflight import PreflightReport, run_checks
@@ -26,6 +27,7 @@ from provd.store.cluster import (
     hosted_members,
     member_machines,
     members,
+    paused_replication,
     renewals,
     schedule,
     servers,
@@ -120,9 +122,10 @@ class ClusterCreator:
             if row.exists and name != row.name:
                 raise Invalid(f"must be the name of the cluster, {row.name}", "name")
             require_no_operations(change.db)
+            changes = not_undone(change.db)
             forget_cluster(change, self.access.configured_fingerprint)
             if row.exists:
-                message = ". ".join([f"{by} removed the cluster {row.name} from provd", *left])
+                message = ". ".join([f"{by} removed the cluster {row.name} from provd", *left, *changes])
                 change.note(NewActivity(event=Event.CLUSTER_FORGOTTEN, message=message, level=Level.WARNING))
 
         await self.fleet.change(write)
@@ -161,3 +164,11 @@ def forget_cluster(change: Change, configured_fingerprint: str = "") -> None:
     forecasts.forget(change.db)
     for vmid in temporary_options.by_guest(change.db):  # The next cluster has other guests with these IDs.
         temporary_options.forget(change.db, vmid)
+
+
+def not_undone(db: Db) -> list[str]:
+    """Return a sentence for each temporary change that provd can no longer undo without the cluster."""
+    sentences = [paused.warning for paused in paused_replication.by_guest(db).values() if paused.jobs]
+    for vmid, options in temporary_options.by_guest(db).items():
+        sentences.append(f"Guest {vmid} may still have {listed(list(map(str, options)))}. Undo that there")
+    return sentences

@@ -108,6 +108,7 @@ watched() {
             if [ -z "$full" ] && is_nearly_full "$one"; then full="$one" && kill "$(cat "$work/pid")"; fi
         done
     done
+    rm -f "$work/pid"
     wait "$job" && return
     [ -z "$full" ] || echo "provd has stopped it, because the storage $full is nearly full."
     return 1

@@ -19,10 +19,10 @@ from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.rescue.replication import PausedJob, PausedReplication
 from provd.operations.old_volumes.volumes import (
+    AnyNode,
     GuestVolumes,
     host_of,
     register_advice,
-    run_on_any,
     run_on_node,
 )
 from provd.preflight.going_home.belongings import is_same_guest
@@ -57,6 +57,7 @@ class ReplicationGuard:
 
     fleet: Fleet
     admin: ClusterAdmin
+    _any_node: AnyNode = Factory(lambda self: AnyNode(self.admin), takes_self=True)
     _locks: defaultdict[int, trio.Lock] = Factory(lambda: defaultdict(trio.Lock))
     _resumed: set[tuple[str, str, str]] = Factory(set)
     """The ID, source and target of each job that is back. It has no run yet, but its target is protected."""
@@ -148,7 +149,7 @@ class ReplicationGuard:
             if guest is None or guest.config.settings.get("lock") == "create":
                 return
             run, paused = (
-                partial(run_on_any, self.admin, view.online),
+                partial(self._any_node.run, view.online),
                 await self._follow(guest, view.jobs_of(vmid)),
             )
             assert paused is not None
@@ -203,7 +204,7 @@ class ReplicationGuard:
                 vmid=vmid,
                 guest=guest,
                 former_settings=paused.settings if paused else {},
-                storages=await remains.read_storages(partial(run_on_any, self.admin, view.online)),
+                storages=await remains.read_storages(partial(self._any_node.run, view.online)),
             )
             if guest:
                 await self._follow(guest, view.jobs_of(vmid))
@@ -315,7 +316,7 @@ class ReplicationGuard:
         if view.cluster is None or not view.cluster.quorate:
             raise ClusterFailed("the cluster has no quorum")
         return next(
-            iter(await remains.read_guests(partial(run_on_any, self.admin, view.online), "", [vmid])), None
+            iter(await remains.read_guests(partial(self._any_node.run, view.online), "", [vmid])), None
         )
 
     async def _note(self, node: str, message: str) -> None:

@@ -5,7 +5,7 @@ from contextlib import suppress
 from functools import partial
 from itertools import count
 
-from attrs import evolve, frozen
+from attrs import define, evolve, frozen
 
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.going_home.datasets import read_datasets, rename_snapshots_command
@@ -46,12 +46,25 @@ def run_on_node(admin: ClusterAdmin, node: str) -> Run:
     return partial(admin.ask, node, seconds=COMMAND_SECONDS)
 
 
-async def run_on_any(admin: ClusterAdmin, nodes: Sequence[str], command: str) -> Completed:
-    """Run a command for /etc/pve on the first of these nodes that answers. It must be safe to repeat."""
-    for node in nodes[:-1]:
-        with suppress(ClusterFailed, SshFailed):
-            return await admin.ask(node, command, seconds=NEXT_NODE_SECONDS)
-    return await run_on_node(admin, nodes[-1])(command)
+@define(eq=False)
+class AnyNode:
+    """Runs commands for /etc/pve on a node that answers. They must be safe to repeat."""
+
+    admin: ClusterAdmin
+    _answered: str = ""
+    """The node that ran the last one. It is asked first, so that a node that hangs delays only one."""
+
+    async def run(self, nodes: Sequence[str], command: str) -> Completed:
+        *others, last = sorted(nodes, key=lambda node: node != self._answered)
+        for node in others:
+            with suppress(ClusterFailed, SshFailed):
+                return await self._ask(node, command, NEXT_NODE_SECONDS)
+        return await self._ask(last, command, COMMAND_SECONDS)
+
+    async def _ask(self, node: str, command: str, seconds: float) -> Completed:
+        done = await self.admin.ask(node, command, seconds=seconds)
+        self._answered = node
+        return done
 
 
 @frozen(kw_only=True)

@@ -29,12 +29,10 @@ from provd.domain.cluster.quorum import WITHOUT_QDEVICE
 from provd.domain.errors import ClusterFailed, Conflict, Invalid, SshFailed, StoreError
 from provd.domain.hosts import IPAddress
 from provd.domain.text.secrets import Secret
-from provd.domain.text.wording import listed
-from provd.operations.create_cluster import forget_cluster, require_no_operations
+from provd.operations.create_cluster import forget_cluster, not_undone, require_no_operations
 from provd.settings.settings import Settings
-from provd.store.cluster import members, paused_replication, temporary_options
+from provd.store.cluster import members
 from provd.store.cluster.members import RememberedMember
-from provd.store.database import Db
 from provd.store.host_changes import Change, Fleet
 from provd.store.machines import selftests
 from provd.system.http_client import open_client
@@ -229,7 +227,7 @@ class ClusterConnector:
                 )
 
             left += [f"Destroy the {one.machine}, which a test has left" for one in tests]
-            left += self.fleet.store.read(_not_undone)
+            left += self.fleet.store.read(not_undone)
 
             def write(change: Change) -> None:
                 forget_cluster(change, self.access.configured_fingerprint)
@@ -295,11 +293,3 @@ async def _cluster_of(
             f"`pvecm expected 1` on this one: HA may then start their guests here. {WITHOUT_QDEVICE}"
         )
     return status.name, None
-
-
-def _not_undone(db: Db) -> list[str]:
-    """Return a sentence for each temporary change that provd can no longer undo without the cluster."""
-    sentences = [paused.warning for paused in paused_replication.by_guest(db).values() if paused.jobs]
-    for vmid, options in temporary_options.by_guest(db).items():
-        sentences.append(f"Guest {vmid} may still have {listed(list(map(str, options)))}. Undo that there")
-    return sentences
