@@ -71,7 +71,7 @@ LIBRARY = """package PVE::Storage;
 sub PVE::Cluster::cfs_update {} sub config {} sub parse_volname {} sub get_image_dir { "." }
 sub parse_volume_id { split /:/, shift } sub storage_config { +{ type => $_[1], vgname => "pve" } }
 sub PVE::Storage::LVMPlugin::lvm_list_volumes { +{ pve => { map { ($_, 1) } glob "*" } } }
-sub rename_volume { print $_[3] } 1;
+sub rename_volume { PVE::RPCEnvironment->is_worker or die "got timeout"; print $_[3] } 1;
 """
 
 

@@ -17,6 +17,8 @@ done
 flock -o "${PROVD_ROOT:-}/var/lock/provd-guest-$1" timeout 120 perl -MPVE::Storage -e '
     use strict;
     my ($vmid, $volume, $file, $old, $new) = @ARGV;
+    # Outside a task, the plugin gives `zfs rename` 5 s. A busy pool needs longer, and renames all the same.
+    *PVE::RPCEnvironment::is_worker = sub { 1 };
     PVE::Cluster::cfs_update();
     my $config = PVE::Storage::config();
     my ($id) = PVE::Storage::parse_volume_id($volume);

@@ -15,6 +15,8 @@ exec perl -MPVE::QemuServer -e '
     $| = 1;
     my ($vmid, $backup, @pairs) = @ARGV;
     PVE::RPCEnvironment->setup_default_cli_env();
+    # Outside a task, the plugins give ZFS and Ceph only 5 to 10 s, which is too little for a busy pool.
+    *PVE::RPCEnvironment::is_worker = sub { 1 };
     my $storages = PVE::Storage::config();
     my ($source_id) = PVE::Storage::parse_volume_id($backup);
     my $source = PVE::Storage::storage_config($storages, $source_id);
