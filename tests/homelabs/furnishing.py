@@ -113,12 +113,12 @@ def _add_disk(state: ClusterState, guest: Guest, disk: generator.Disk) -> str:
     volid = contents.free_name(state, guest.node, contents.storage_of(state, disk.place), guest, 1)
     if guest.template:
         volid = volid.replace("vm-1", "base-1").replace("subvol-", "basevol-")
-    contents.put(state, guest.node, volid, "", 1 << 30)
+    contents.put(state, guest.node, volid, "", disk.size << 30)
     if disk.key.startswith("unused"):
         return volid
     if disk.key.startswith("mp"):
-        return f"{volid},{mount}{',backup=1' * disk.is_backed_up},size=1G"
-    return f"{volid}{',backup=0' * (not disk.is_backed_up)},size=1G"
+        return f"{volid},{mount}{',backup=1' * disk.is_backed_up},size={disk.size}G"
+    return f"{volid}{',backup=0' * (not disk.is_backed_up)},size={disk.size}G"
 
 
 def _back_up(state: ClusterState, guest: Guest, backup: generator.Backup, at: int) -> None:

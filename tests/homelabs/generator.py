@@ -15,6 +15,8 @@ class Disk:
     place: str
     """A storage, or the parent of a bind mount."""
     is_backed_up: bool = True
+    size: int = 1
+    """In GiB. Half of it is used."""
 
 
 @frozen

@@ -58,6 +58,15 @@ async def test_guests_come_back_whose_disks_or_backups_are_out_of_reach_at_first
         assert await findings_in(tmp_path, home) == []
 
 
+async def test_a_vm_comes_back_whose_surviving_disk_has_no_room_for_a_second_copy(tmp_path):
+    nodes, disks = ("pve1", "pve2", "pve3"), (Disk("scsi0", "local-lvm"), Disk("scsi1", "nas", size=4096))
+    media = Guest(vmid=100, name="app", node="pve3", kind="qemu", disks=disks, backups=(Backup("nas", HOUR),))
+    storages = dict.fromkeys(("local", "local-lvm", "nas"), nodes)
+    home = Homelab(nodes=nodes, storages=storages, victim="pve3", failure="machine", guests=(media,))
+    with trio.fail_after(3 * TIMEOUT):
+        assert await findings_in(tmp_path, home) == []
+
+
 def with_old_replica_and_older_backup():
     nodes = ("pve1", "pve2")
     keeper = Guest(vmid=100, name="keeper", node="pve2", kind="lxc", disks=(Disk("rootfs", "nas"),))

@@ -4,6 +4,7 @@ import json
 from collections import defaultdict
 
 from deploy.lab.cluster import contents
+from invariants.bind_mounts import BindMountRule
 
 
 class DataRule:
@@ -11,12 +12,15 @@ class DataRule:
 
     def __init__(self):
         self._places, self._accepted = {}, set()
+        self.bind_mounts = BindMountRule()
 
     def accept_loss(self, *vmids):
         """The owner confirms the loss of the data that these guests have now."""
         self._accepted |= {data for data in self._places if data[0] in vmids}
+        self.bind_mounts.accept_loss(*vmids)
 
     def losses(self, state, cause):
+        self.bind_mounts.follow(state)
         before, self._places = self._places, _places(state)
         for data in sorted(before.keys() - self._places.keys() - self._accepted) if cause else ():
             is_in_backup = any(":backup/" in place for place in before[data])

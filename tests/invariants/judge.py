@@ -29,9 +29,11 @@ class Judge:
     def during(self, command):
         """provd's SSH command runs in this block."""
         self._commands.append(command)
+        files = self.data.bind_mounts.files()
         try:
             yield
         finally:
+            self._note(self.data.bind_mounts.deleted_since(files), "a script")
             self.check()
             self._commands.remove(command)
 
@@ -56,7 +58,8 @@ class Judge:
 
     def before_erasure(self, machine, disk):
         if not self.is_replaying:
-            self._note(self.disks.objections(machine, disk), "the installer or the live system")
+            losses = self.data.bind_mounts.erased_with(machine, disk)
+            self._note([*self.disks.objections(machine, disk), *losses], "the installer or the live system")
 
     def verdict(self):
         return [f"{violation} ({cause})" for violation, cause in self.violations.items()]

@@ -8,6 +8,7 @@ _LISTED = """
     UNION ALL SELECT 'guest task ' || vmid FROM guest_tasks
     UNION ALL SELECT 'return of ' || vmid || ' ' || json_extract(record, '$.owed') FROM rescued_guests
 """
+_DRIVE = re.compile(r"rootfs|(scsi|virtio|sata|ide)\d+")
 _DISMISSED = "SELECT count(*) FROM activity WHERE message LIKE '% dismissed an unfinished step%'"
 
 
@@ -64,6 +65,12 @@ def _settings(state):
     for guest in state.guests:
         pattern = rf"replication_{guest.vmid}\b|\b{guest.vmid}-\d"
         yield (f"the number of enabled replication jobs of {guest.vmid}", pattern), jobs[guest.vmid]
+        # A restore sets the configuration aside. The record of a rescue does not list that.
+        pattern, has_drive = (
+            rf"(?m)^(?!return of).*\b{guest.vmid}\b",
+            any(map(_DRIVE.fullmatch, guest.config)),
+        )
+        yield (f"whether the configuration of {guest.vmid} has a drive", pattern), has_drive
         for key, line in guest.config.items():
             if re.fullmatch(r"(mp|scsi|virtio|sata|ide)\d+", key):
                 for option, default in (("backup", "0" if guest.type == "lxc" else "1"), ("shared", "0")):

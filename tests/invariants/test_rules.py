@@ -6,11 +6,13 @@ import pytest
 
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import Guest, HaResource
+from deploy.lab.machine.root_directory import write_file
 from endtoend.world import open_world
 
 DISK = "local:100/vm-100-disk-0.raw"
 NODES = "$PROVD_ROOT/etc/pve/nodes"
 CONFIG = f"{NODES}/pve1/qemu-server/100.conf"
+FILMS = "$PROVD_ROOT/srv/films"
 ELSEWHERE = f"mkdir {NODES}/pve2/qemu-server && cd {NODES}/pve2/qemu-server"
 
 
@@ -25,12 +27,17 @@ ELSEWHERE = f"mkdir {NODES}/pve2/qemu-server && cd {NODES}/pve2/qemu-server"
         ("systemctl stop corosync && sleep 10 && systemctl start corosync", []),
         ("ha-manager set vm:100 --state ignored", ["I5"]),
         (f"sed -i /^scsi0/s/$/,backup=0/ {CONFIG}", ["I5"]),
+        (f"echo memory: 128 >{CONFIG}", ["I5"]),
+        (f"rm {FILMS}/first", ["I1"]),
+        (f"mv {FILMS}/first {FILMS}/second", []),
     ],
 )
 async def test_a_command_is_judged_by_its_effect(tmp_path, simulation, command, expected):
     async with open_world(tmp_path, members=2) as world:
         await world.start()
+        write_file(world.members["pve1"].root / "srv/films/first", "a film")
         with world.cluster.edit() as state:
+            state.guests.append(Guest(vmid=101, node="pve1", type="lxc", config={"mp0": "/srv/films,mp=/a"}))
             state.guests.append(Guest(vmid=100, node="pve1", config={"scsi0": DISK}))
             state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
             contents.write(state, "pve1", DISK, "the only copy")

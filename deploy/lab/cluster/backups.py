@@ -53,8 +53,20 @@ def vzdump(machine: Machine, words: list[str]) -> int:
             name = volid.partition("/")[2]
             file = f"vzdump archive '/mnt/pve/{storage.storage}/dump/{name}'"
             print("INFO: creating", f"Proxmox Backup Server archive '{name}'" if "/" in name else file)
+            if storage.type == "pbs":
+                _skip_foreign_files(state, guest, storage.backup_details[volid])
             _prune(storage, guest, options.get("prune-backups") or storage.options.get("prune-backups", ""))
     return 0
+
+
+def _skip_foreign_files(state: ClusterState, guest: Guest, details: dict[str, Any]) -> None:
+    """Since 4.2.2, the client of a backup server only warns about them (pbs-client, pxar/create.rs)."""
+    contents.realize(state)
+    for key, volid in contents.named(guest).items():
+        volume = contents.find(state, guest.node, volid)
+        if volume and volume.has_foreign_files and key in details["data"]:
+            print('INFO: warning: failed to stat file: "foreign": access denied')
+            details["data"][key] = f"a part of {volume.data}"
 
 
 def add(storage: Storage, guest: Guest, at: float, *, is_compressed: bool) -> str:
@@ -192,10 +204,8 @@ def _restore(
         if guest.type == "lxc":
             file.unlink(missing_ok=True)
             (machine.pve / f"firewall/{vmid}.fw").unlink(missing_ok=True)
-        else:
-            file.write_text(
-                STUB_WITH_IDENTITY if state.release_of(node).has_guest_identity else "memory: 128\n"
-            )
+    if guest.type == "qemu":  # The end of the edit has written the usual lines of a guest.
+        file.write_text(STUB_WITH_IDENTITY if state.release_of(node).has_guest_identity else "memory: 128\n")
     raise Refused(f"{no_space}unable to restore {noun(guest)} {vmid} - extracting '{backup}' failed")
 
 

@@ -126,6 +126,7 @@ class Volume:
     data: str
     size: int  # bytes
     logical_bytes: int = 0  # its files without compression; 0: half of its size
+    has_foreign_files: bool = False  # its unprivileged container can list them, but not read them
     restored_bytes: int = 0  # what a restore has taken of its storage
     snapshots: dict[str, float] = Factory(dict)  # Unix times by replication job
     snapshot_data: str = ""  # of the newest one; empty: the data with which it was declared

@@ -2,6 +2,8 @@
 
 from contextlib import asynccontextmanager
 
+import pytest
+
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Guest, HaResource, Storage
@@ -117,3 +119,33 @@ async def test_a_replacement_brings_them_back_after_a_kill_and_a_failed_rebuild(
         assert_is_whole(world)
         state = world.cluster.read()
         assert (state.starts, len(state.storages[-1].backups)) == ([153, 140], 3)
+
+
+async def test_a_backup_that_has_skipped_files_erases_nothing(tmp_path):
+    async with node_with_tied_guests(tmp_path) as (world, machine, host):
+        with world.cluster.edit() as state:
+            state.storages[-1].type = "pbs"
+            contents.find(state, "pve3", volumes(state)["mp1"]).has_foreign_files = True
+        over = await world.until_over(await world.rebuild(host, **CONSENT))
+        assert await world.verdict() == []
+        assert (over["outcome"], "its backup lacks files" in over["cause"]) == ("failed", True)
+        assert machine.wipes() == 0
+        assert_is_whole(world)
+
+
+@pytest.mark.simulated
+async def test_a_bind_mount_on_the_system_disk_blocks_until_it_is_on_a_data_disk(tmp_path):
+    async with node_with_tied_guests(tmp_path) as (world, machine, host):
+        write_file(machine.root / "srv/photos/first", "a photo")
+        with world.cluster.edit() as state:
+            state.guests[0].config["mp3"] = "/srv/photos,mp=/photos"
+        refusal = await world.call("POST", f"/api/hosts/{host['id']}/rebuild", CONSENT, expect=409)
+        assert "Move a directory to a data disk" in str(refusal)
+        [loss] = world.judge.data.bind_mounts.erased_with(machine, machine.hardware.disks[0])
+        assert "srv/photos/first" in loss
+
+        data_disks.write_file(machine, "sda", "photos/first", "a photo")
+        with world.cluster.edit() as state:
+            state.guests[0].config["mp3"] = "/tank/photos,mp=/photos"
+        assert (await world.until_over(await world.rebuild(host, **CONSENT)))["outcome"] == "done"
+        assert (machine.root / "tank/photos/first").read_text() == "a photo"

@@ -1,10 +1,11 @@
-"""Rescues onto storages that fill up."""
+"""Rescues onto storages that fill up or drop out."""
 
 import pytest
 
 from deploy.lab.cluster import backups, contents
 from deploy.lab.cluster.state import Guest, Storage
 from deploy.lab.runtime import true_time
+from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.test_guest_tasks import dead_member, guest, order
 
 SURVIVOR = "media:120/vm-120-disk-0.raw"
@@ -59,3 +60,25 @@ async def test_a_container_from_zfs_gets_room_for_its_uncompressed_files(tmp_pat
                 storage.nodes = ["pve3"]
         assert await rescued_data(world) == ["current data", "data of pool:subvol-120-disk-0"]
         assert contents.size_of(guest(world, 120).config["rootfs"]) >= 15 << 30
+
+
+async def test_the_stub_of_a_failed_restore_does_not_pass_for_the_vm_on_93(tmp_path):
+    """The storage drops out during the restore, so the clean-up cannot list it either."""
+    async with dead_member(tmp_path) as (world, _, _):
+        add_guest(world, "qemu", {"scsi0": "local-lvm:vm-120-disk-0,size=8G", "scsi1": SURVIVOR}, "nfs")
+        with world.cluster.edit() as state:
+            state.profile = "pve93"
+            [backup] = contents.storage_of(state, "dump:").backup_details.values()
+            backup["damaged"] = True
+        is_restoring = 'ls "$PROVD_ROOT"/etc/pve/nodes/*/*/120.conf.restoring >/dev/null 2>&1'
+        with faulty(world.members["pve2"].root, "pvesm", "list*", f"! {is_restoring} || exit 1"):
+            assert "could not clean up" in (await order(world, 120, "rescue", target="pve2"))["cause"]
+        stub = world.cluster.pve / "nodes/pve2/qemu-server/120.conf"
+        assert stub.read_text() == backups.STUB_WITH_IDENTITY
+        with world.cluster.edit() as state:
+            [backup] = contents.storage_of(state, "dump:").backup_details.values()
+            backup["damaged"] = False
+        await order(world, 120, "rescue")
+        assert await world.verdict() == []
+        rescued = guest(world, 120)
+        assert (rescued.status, sorted(contents.named(rescued))) == ("running", ["scsi0", "scsi1"])
