@@ -25,17 +25,22 @@ JOIN_SECONDS = 3600
 LEAVE_SECONDS = 30
 """The same for a leaving node that has most of the votes. It runs no guest, and is about to stop."""
 
+GUARDING = "guarding"
+
 _GUARD = files(__package__).joinpath("quorum_guard.sh").read_text()
 _PID_FILE = '"${PROVD_ROOT:-}/run/provd-quorum-guard/pid"'
 
+# $4 is 0 for a new node with a majority. It has quorum before it connects, so two partitions could have it.
+# Only a reset is worse. The watchdog stays active for some minutes after the last HA service was removed.
 # The new process ID ends an earlier guard.
 _START = f"""\
-pid_file={_PID_FILE} guard="$1"
+r="${{PROVD_ROOT:-}}" pid_file={_PID_FILE} guard="$1"
 shift
+[ "$4" != 0 ] || [ -e "$r/run/watchdog-mux.active" ] || [ -s "$r/etc/pve/ha/resources.cfg" ] || exit 0
 mkdir -p "${{pid_file%/*}}" && cd / || exit
 trap "" HUP
 LC_ALL=C setsid sh -c "$guard" provd-quorum-guard "$pid_file" "$@" >"${{pid_file%/*}}/log" 2>&1 </dev/null &
-echo $! >"$pid_file"
+echo $! >"$pid_file" && echo {GUARDING}
 """
 
 
@@ -47,7 +52,7 @@ def guard_command(
     stable_seconds: int = STABLE_SECONDS,
     is_leaving: bool = False,
 ) -> str:
-    """Start the guard on the node that stays."""
+    """Start the guard on the node that stays, and print `GUARDING` if it runs."""
     # A node with a majority of its own would split the cluster if the guard acted after it has joined.
     limit = LEAVE_SECONDS if is_leaving else 0
     stable = stable_seconds if votes <= member_votes else limit
@@ -79,20 +84,22 @@ async def guard_quorum(
         hostname, member_votes=member_votes, votes=votes, stable_seconds=stable_seconds, is_leaving=is_leaving
     )
     try:
-        await admin.run_in_any_shell(command, avoid=hostname, password=context.password)
+        done = await admin.run_in_any_shell(command, avoid=hostname, password=context.password)
     except ClusterFailed as exc:
         error = exc
     else:
-        message = f"{member} keeps its quorum without {hostname}, also if provd stops"
-        await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
-        return
+        if GUARDING in done.stdout:
+            message = f"{member} keeps its quorum without {hostname}, also if provd stops"
+            await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
+            return
+        error = ClusterFailed(f"{hostname} has a majority of its own")
     if await admin.uses_ha(context.password, avoid=hostname):
         raise ClusterFailed(
             f"HA would reset {member} without quorum; provd needs a shell there to prevent it: {error}"
         ) from error
     message = (
-        f"{member} has no quorum while {hostname} does not vote. If that lasts, run "
-        f"`pvecm expected {member_votes}` there. provd could not prepare that: {error}"
+        f"{member} has no quorum while {hostname} does not vote. If that lasts, switch {hostname} off, and "
+        f"run `pvecm expected {member_votes}` on {member}. provd could not prepare that: {error}"
     )
     await context.report(Event.CLUSTER_EXPECTED_VOTES, message, Level.WARNING)
 

@@ -4,7 +4,7 @@
 
 pid_file="$1" node="$2" own_votes="$3" all_votes="$4" stable_seconds="$5"
 conf="${PROVD_ROOT:-}/etc/corosync/corosync.conf"
-pause=3 seconds_left=86400 seconds_to_be_listed=300 seconds_online=0
+pause=$((stable_seconds > 0 ? 3 : 1)) seconds_left=86400 seconds_to_be_listed=300 seconds_online=0
 
 has() { echo "$status" | grep -q "^$1: *$2 *$"; }
 

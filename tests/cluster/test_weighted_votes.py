@@ -25,6 +25,7 @@ async def test_the_guard_only_covers_its_join_or_its_stop(tmp_path, is_leaving, 
     """`looks` says for each look of the guard whether the node votes."""
     node = FakeRoot(tmp_path)
     node.put("etc/corosync/corosync.conf", " name: pve2\n")
+    node.put("etc/pve/ha/resources.cfg", "" if is_leaving else "vm: 100\n")
     node.program("corosync-quorumtool", VOTES.format(looks=looks))
     node.program("pvecm")
     node.program("sleep", 'until [ -s "$PROVD_ROOT/run/provd-quorum-guard/pid" ]; do :; done')

@@ -1,13 +1,13 @@
 """The script that keeps the quorum of one node while another one joins or leaves.
 
 The cluster of the contract has three nodes. So the script reads a corosync.conf without the third one, and
-counts the votes of the other two as those of one node. corosync and `pvecm` are the cluster's own.
+the case lowers the expected votes to two. corosync and `pvecm` are the cluster's own.
 """
 
 from contract.backends import ROOT
 from contract.scratch import until
 from contract.test_votes import HA_IDLE_SECONDS, until_spare
-from provd.cluster.leave.commands import stop_corosync_command
+from provd.cluster.leave.commands import expected_command, stop_corosync_command
 from provd.cluster.quorum_guard import guard_command, release_command
 from provd.cluster.ssh.shell import shell
 from provd.cluster.status.fencing import Fencing, read_fencing
@@ -36,7 +36,7 @@ async def test_the_guard_lowers_the_votes_after_each_reload_until_it_is_released
     scratch.afterwards(first.output, f"{release_command()}; rm -f {TWO_NODES}")
 
     await first.output(f"grep -A 1 ' name: {second.name}$' {ROOT}/etc/corosync/corosync.conf >{TWO_NODES}")
-    command = guard_command(second.name, member_votes=1, votes=2).replace(
+    command = guard_command(second.name, member_votes=1, votes=1).replace(
         "/etc/corosync/corosync.conf", "/run/provd-contract.conf"
     )
     for node in (third, second):
@@ -44,9 +44,11 @@ async def test_the_guard_lowers_the_votes_after_each_reload_until_it_is_released
         await node.output(stop_corosync_command())
     await until_spare(pve, -1)
     await first.output(command)
-    await until(lambda: expects(1))
-    await first.output(RESET_VOTES)
-    await until(lambda: expects(1))
+    for _ in range(2):
+        await first.output(RESET_VOTES)
+        await until_spare(pve, -1)
+        await first.output(expected_command(2))
+        await until(lambda: expects(1))
 
     pid = await first.output(f"cat {PID_FILE}")
     await first.output(release_command())

@@ -26,6 +26,7 @@ from provd.cluster.join import commands
 from provd.cluster.join.join import ClusterJoin, wait_for_certificate
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
+from provd.cluster.quorum_guard import guard_quorum
 from provd.cluster.ssh.host import HostSsh
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, JoinFailed
@@ -223,7 +224,7 @@ async def test_what_a_failed_join_left_is_named(scene: Scene) -> None:
     scene.faults(corosync_fails=True)
     with pytest.raises(JoinFailed):
         await scene.join()
-    assert any("If that lasts, run `pvecm expected 1` there" in line for line in scene.lab.told())
+    assert any("run `pvecm expected 1` on pve1" in line for line in scene.lab.told())
     assert await scene.cluster_join.remove_entry(scene.context) == (
         "the cluster lists pve50 and has no quorum: run `pvecm expected 1` and then `pvecm delnode pve50` "
         "on another node"
@@ -298,6 +299,16 @@ async def test_the_only_member_survives_a_hanging_join_without_provd(scene, has_
     await scene.join()
     assert scene.lab.cluster.read().expected_votes == 2
     assert not (scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid").exists()
+
+
+@pytest.mark.parametrize("scene", [(1, True)], indirect=True)
+@pytest.mark.parametrize("has_ha", [True, False])
+async def test_only_the_watchdog_justifies_lowered_votes_beside_a_host_with_a_majority(scene, has_ha):
+    if has_ha:
+        use_ha(scene)
+    await guard_quorum(scene.context, scene.lab.admin, await scene.lab.admin.cluster(None), votes=2)
+    pid_file = scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid"
+    assert (pid_file.exists(), "a majority of its own" in scene.lab.told()[-1]) == (has_ha, not has_ha)
 
 
 @pytest.mark.usefixtures("no_shell")
