@@ -135,6 +135,8 @@ def _volume_view(spare: Spare, planner: Planner, *, is_spare: bool) -> OldVolume
     message = _comparison(spare, look, in_use)
     if can_use and (clients := ", ".join(map(str, planner.clients(guest.vmid)))):
         message += f" A change also restarts the guests that use its storage: {clients}."
+    if is_spare and stored is not None and stored.node != look.home.node:
+        message += f" To use the old one, first migrate the guest to {look.home.node}."
     return {
         "volume": old.name,
         "vmid": guest.vmid,

@@ -204,6 +204,7 @@ async def test_ha_starts_a_replica_and_the_node_comes_back_without_any_operation
         lab.run_jobs()
         await lab.until_nothing_is_left()
         assert lab.targets == {third: True, "pve3": True}
+        assert "first migrate the guest to pve3" in await lab.provd("host volumes pve3")
         lab.migrate("pve3")
         await lab.use_old()
 
