@@ -13,11 +13,12 @@ from provd.cluster.going_home import commands
 from provd.cluster.replace import remains
 from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.status.guest_config import GuestConfig
-from provd.domain.activity import Event, Level, NewActivity
+from provd.domain.activity import Event, NewActivity
 from provd.domain.cluster.cluster import ReplicationJob
 from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.rescue.replication import PausedJob, PausedReplication
+from provd.operations.old_volumes import records
 from provd.operations.old_volumes.volumes import (
     AnyNode,
     GuestVolumes,
@@ -25,30 +26,14 @@ from provd.operations.old_volumes.volumes import (
     register_advice,
     run_on_node,
 )
-from provd.preflight.going_home.belongings import is_same_guest
 from provd.preflight.replacement.witnesses import ClusterView
-from provd.store import hosts, leftovers
-from provd.store.cluster import paused_replication, rescued
-from provd.store.database import Db
+from provd.store.cluster import paused_replication
 from provd.store.host_changes import Change, Fleet
 
 AT_ONCE = 4
 _FENCED = ("fence", "recovery")
 """In these states, HA takes a service from its node, even if that node is back."""
 _MOVES = (*_FENCED, "migrate", "relocate")
-
-
-def unprotected(db: Db) -> dict[int, set[str]]:
-    """Return, for each guest, the nodes on which provd still has to look for old volumes, in lower case."""
-    nodes = defaultdict(set)
-    for vmid, paused in paused_replication.by_guest(db).items():
-        nodes[vmid] = {job.target.lower() for job in paused.jobs}
-    for hostname, vmid in leftovers.guests_set_aside(db):
-        nodes[vmid].add(hostname)
-    for hostname, vmid, volume in rescued.kept(db):
-        if not volume.is_protected:
-            nodes[vmid].add(hostname)
-    return dict(nodes)
 
 
 @frozen(eq=False)
@@ -73,7 +58,9 @@ class ReplicationGuard:
             existing = (await ClusterView.read(self.admin)).jobs_of(guest.vmid)
             await self._follow(guest, existing)
             if jobs := [job for job in existing if job.id in job_ids]:
-                await self.fleet.change(partial(_record_pause, host, guest, jobs, only_lists=only_lists))
+                await self.fleet.change(
+                    partial(records.record_pause, host, guest, jobs, only_lists=only_lists)
+                )
                 await replication.set_enabled(self.admin, [job.id for job in jobs], enabled=False, avoid="")
 
     async def check_jobs(
@@ -157,7 +144,7 @@ class ReplicationGuard:
                 options = await commands.read_job_options(run, job.id)
                 [before] = (record for record in paused.jobs if record.id == job.id)
                 paused = paused.with_job(evolve(before, is_removed=True, options=options))
-                await self.fleet.change(partial(_save, paused))
+                await self.fleet.change(partial(records.save, paused))
                 await remains.output_of(run, commands.remove_job_command(job.id))
                 await self._note(
                     job.target, f"the replication job {job.id} to {job.target} is removed for now"
@@ -168,9 +155,9 @@ class ReplicationGuard:
         await self._adopt(guest.vmid)
 
         def save(change: Change) -> None:
-            _record_pause(host, guest, (), change)
+            records.record_pause(host, guest, (), change)
             paused = paused_replication.by_guest(change.db)[guest.vmid]
-            _save(evolve(paused.with_job(job), nodes=(*paused.nodes, former_node)), change)
+            records.save(evolve(paused.with_job(job), nodes=(*paused.nodes, former_node)), change)
 
         async with self._locks[guest.vmid]:
             await self.fleet.change(save)
@@ -181,7 +168,7 @@ class ReplicationGuard:
         Returns the error of each node on which that has failed. If no unfinished step shows why a job has to
         wait, that reason comes without a node.
         """
-        if vmid not in self.fleet.store.read(unprotected):
+        if vmid not in self.fleet.store.read(records.unprotected):
             return {}
         await self._adopt(vmid)
         errors = await self._resume(vmid)
@@ -209,14 +196,14 @@ class ReplicationGuard:
             if guest:
                 await self._follow(guest, view.jobs_of(vmid))
             elif paused:
-                await self.fleet.change(partial(_save, evolve(paused, jobs=())))
+                await self.fleet.change(partial(records.save, evolve(paused, jobs=())))
             if reason := await volumes.why_needed():
-                await self.fleet.change(partial(_describe, vmid, [reason], ()))
+                await self.fleet.change(partial(records.describe, vmid, [reason], ()))
                 return self._unlisted(vmid, [reason])
             return await self._resume_on_online_nodes(view, volumes)
 
     async def _resume_on_online_nodes(self, view: ClusterView, volumes: GuestVolumes) -> dict[str, str]:
-        waiting = self.fleet.store.read(unprotected).get(volumes.vmid, set())
+        waiting = self.fleet.store.read(records.unprotected).get(volumes.vmid, set())
         reasons, protected = [], []
         errors: dict[str, str] = {}
         # The guest's own node comes first: with its next migration, a job turns towards that node.
@@ -233,11 +220,13 @@ class ReplicationGuard:
                     reasons.append(await self._put_back(view, volumes, node))
             except (ClusterFailed, SshFailed, Conflict) as exc:
                 errors[node] = str(exc)
-        await self.fleet.change(partial(_describe, volumes.vmid, [*reasons, *errors.values()], protected))
+        await self.fleet.change(
+            partial(records.describe, volumes.vmid, [*reasons, *errors.values()], protected)
+        )
         return errors | self._unlisted(volumes.vmid, reasons)
 
     def _unlisted(self, vmid: int, reasons: Sequence[str]) -> dict[str, str]:
-        is_hidden = any(reasons) and not self.fleet.store.read(partial(_listed_on, vmid=vmid))
+        is_hidden = any(reasons) and not self.fleet.store.read(partial(records.listed_on, vmid=vmid))
         return {"": "; ".join(filter(None, reasons))} if is_hidden else {}
 
     async def _put_back(self, view: ClusterView, volumes: GuestVolumes, target: str) -> str:
@@ -256,7 +245,7 @@ class ReplicationGuard:
             await remains.output_of(run_on_node(self.admin, guest.node), command)
             await self._note(target, f"the replication job {job.id} to {target} is back")
         self._resumed.add((job.id, guest.node, target))
-        await self.fleet.change(partial(_save, paused.without_job(job.id)))
+        await self.fleet.change(partial(records.save, paused.without_job(job.id)))
         return ""
 
     def _not_yet_paused(self, vmid: int, jobs: Sequence[ReplicationJob]) -> list[ReplicationJob]:
@@ -281,7 +270,9 @@ class ReplicationGuard:
 
     def _is_unrecorded(self, vmid: int) -> bool:
         """Until 0.7.0, provd disabled the jobs of a guest with an unfinished step, but without a record."""
-        return bool(self.fleet.store.read(partial(_listed_on, vmid=vmid))) and self._paused(vmid) is None
+        return (
+            bool(self.fleet.store.read(partial(records.listed_on, vmid=vmid))) and self._paused(vmid) is None
+        )
 
     async def _adopt(self, vmid: int) -> None:
         """Record the jobs that an earlier release has disabled."""
@@ -289,8 +280,8 @@ class ReplicationGuard:
             view = await ClusterView.read(self.admin) if self._is_unrecorded(vmid) else None
             if view is not None and (guest := await self._guest(view, vmid)):
                 jobs = [evolve(job, disabled=False) for job in view.jobs_of(vmid) if job.disabled]
-                for host in self.fleet.store.read(partial(_listed_on, vmid=vmid))[:1]:
-                    await self.fleet.change(partial(_record_pause, host, guest, jobs))
+                for host in self.fleet.store.read(partial(records.listed_on, vmid=vmid))[:1]:
+                    await self.fleet.change(partial(records.record_pause, host, guest, jobs))
 
     async def _follow(
         self, guest: StoredGuest, existing: Sequence[ReplicationJob]
@@ -301,7 +292,7 @@ class ReplicationGuard:
         is_other_guest = GuestConfig(before.settings, False).is_of(guest.config) is False
         paused = evolve(before, jobs=()) if is_other_guest else before.following(guest.node, existing)
         if paused != before:
-            await self.fleet.change(partial(_save, paused))
+            await self.fleet.change(partial(records.save, paused))
         return paused
 
     def _to_remove(self, view: ClusterView, vmid: int) -> list[ReplicationJob]:
@@ -333,74 +324,3 @@ def _will_turn(view: ClusterView, job: ReplicationJob) -> bool:
 
 def _ha_state(view: ClusterView, vmid: int) -> str:
     return service.state if (service := view.service(vmid)) else ""
-
-
-def _listed_on(db: Db, vmid: int) -> list[Host]:
-    return [hosts.named(db, name) for name, guest in sorted(leftovers.guests_set_aside(db)) if guest == vmid]
-
-
-def _record_pause(
-    host: Host,
-    guest: StoredGuest,
-    jobs: Sequence[ReplicationJob],
-    change: Change,
-    *,
-    only_lists: bool = False,
-) -> None:
-    db, vmid = change.db, guest.vmid
-    before = paused_replication.by_guest(db).get(vmid)
-    current, rescue = guest.config.without(["cipassword"]), rescued.of(db, host.id).get(vmid)
-    if before is not None and GuestConfig(before.settings, False).is_of(current) is not False:
-        paused = before
-    else:
-        settings = rescue.settings if rescue and is_same_guest(rescue, guest) else dict(current.settings)
-        paused = PausedReplication(vmid=vmid, settings=settings)
-    ends = {node for job in jobs for node in (job.source, job.target)}
-    paused = evolve(paused, nodes=tuple(sorted(ends.union(paused.nodes))))
-    if only_lists and host not in _listed_on(db, vmid):
-        paused = evolve(paused, listed_by=host.hostname)
-    elif not only_lists and paused.listed_by == host.hostname:
-        paused = evolve(paused, listed_by="")
-    for job in jobs:
-        if paused.job(job.id) is None:
-            was_enabled = not job.disabled or job.id in leftovers.suspended_jobs(db)
-            paused = paused.with_job(PausedJob(id=job.id, target=job.target, was_enabled=was_enabled))
-    paused_replication.put(db, paused)
-    message = _message(paused, host, ())
-    leftovers.set_aside(db, host.id, vmid, [job.id for job in jobs], message)
-    if paused != before:
-        change.note(
-            NewActivity(
-                event=Event.CLUSTER_REPLICATION, message=message, level=Level.WARNING, host_id=host.id
-            )
-        )
-
-
-def _save(paused: PausedReplication, change: Change) -> None:
-    paused_replication.put(change.db, paused)
-
-
-def _describe(vmid: int, reasons: Sequence[str], protected: Collection[str], change: Change) -> None:
-    """Update the guest's unfinished steps, or resolve them."""
-    db, step = change.db, leftovers.set_aside_step(vmid)
-    if (paused := paused_replication.by_guest(db).get(vmid)) is None:
-        return
-    for host in _listed_on(db, vmid):
-        if paused.jobs or host.hostname not in protected:
-            leftovers.put(db, host.id, step, _message(paused, host, reasons))
-        else:
-            leftovers.resolve(db, host.id, step)
-    if not paused.jobs and not _listed_on(db, vmid):
-        paused_replication.forget(db, vmid)
-
-
-def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> str:
-    if jobs := ", ".join(job.id for job in paused.jobs):
-        text = (
-            f"provd has paused the replication of guest {paused.vmid} ({jobs}), so that it overwrites no "
-            "newer data. Each job comes back by itself when both of its nodes are online and the old "
-            "volumes are safe."
-        )
-    else:
-        text = f"{host.hostname} may have newer data of guest {paused.vmid}. provd looks when it is online."
-    return " ".join([text, *(f"It has to wait: {reason.removesuffix('.')}." for reason in reasons if reason)])

@@ -9,7 +9,8 @@ from attrs import define, field
 from provd.domain.duties import Duty, Record
 from provd.domain.errors import ClusterFailed
 from provd.domain.health import Contact
-from provd.operations.old_volumes.guard import ReplicationGuard, unprotected
+from provd.operations.old_volumes.guard import ReplicationGuard
+from provd.operations.old_volumes.records import unprotected
 from provd.preflight.replacement.witnesses import ClusterView
 from provd.store import operations
 from provd.store.cluster import node_readings, paused_replication
