@@ -3,7 +3,7 @@
 import pytest
 
 from provd.cluster.replace.backups import read_backups
-from provd.cluster.replace.remains import is_running, read_guests, read_storages, read_volumes
+from provd.cluster.replace.remains import is_running, read_guests, read_storages, read_unmounted, read_volumes
 from provd.cluster.status.machine import RUNNING_SYSTEM, describe_command, parse_description
 from provd.domain.errors import ClusterFailed
 
@@ -22,6 +22,13 @@ async def test_storages_say_where_their_data_is(pve):
     assert [one.is_shared for one in (local, pool, shared)] == [False, False, True]
     assert (local.is_directory, local.path.startswith("/")) == (True, True)
     assert (pool.type, bool(pool.pool), pool.path) == ("zfspool", True, "")
+
+
+async def test_a_missing_directory_on_a_mounted_file_system_is_not_unmounted(pve):
+    node = pve.nodes[0]
+    storages = await read_storages(node.run)
+    paths = [f"{storages[pve.local].path}/missing", f"/{storages[pve.pool].pool}/missing"]
+    assert not await read_unmounted(node.run, paths)
 
 
 async def test_an_unused_id_has_nothing_and_no_status(pve):

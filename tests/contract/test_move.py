@@ -29,3 +29,25 @@ async def test_a_guest_that_moves_for_a_restore_cannot_start_and_goes_back_whole
     )
     assert (await scratch.stored(), await scratch.read(one, disk)) == (before, "only copy")
     assert await moves.read_unfinished(one.run, one.name) == []
+
+
+async def test_a_machine_that_moves_without_its_cd_image_keeps_an_empty_drive(pve, scratch):
+    one, two, _ = pve.nodes
+    await scratch.machine("--ide2 none,media=cdrom")
+    image = f"{pve.local}:iso/missing.iso,media=cdrom"
+    await one.output(moves.set_lines_command(await scratch.stored(), [("ide2", image)]))
+    await two.output(moves.take_over_command(await scratch.stored(), ["ide2"]))
+    assert (await scratch.stored()).config.settings["ide2"] == "none,media=cdrom"
+    await two.output(f"qm start {scratch.vmid} && qm stop {scratch.vmid}")
+
+
+async def test_another_node_changes_a_line_of_a_guest_unless_that_has_changed(pve, scratch):
+    one, two, _ = pve.nodes
+    await scratch.machine(f"--scsi0 {pve.local}:{SIZE},backup=0")
+    before = await scratch.stored()
+    line = before.config.settings["scsi0"].replace("backup=0", "backup=1")
+    command = moves.set_lines_command(before, [("scsi0", line)])
+    await two.output(command)
+    assert (await scratch.stored()).config.settings == {**before.config.settings, "scsi0": line}
+    assert f"scsi0: {line}" in await one.output(f"qm config {scratch.vmid}")
+    assert "has just changed" in await two.refusal(command)
