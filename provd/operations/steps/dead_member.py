@@ -94,7 +94,8 @@ def _take_over(context: Context, replacement: Replacement, change: Change) -> No
             db, context.host_id, evolve(hosts.get(db, context.host_id).options, disks=replacement.disks)
         )
     if replacement.revival is None:
-        leftovers.put(db, context.host_id, RENEW_KEY.name, "Its old system still has the corosync key.")
+        key_change = "The change of the corosync key, which locks its old system out, is not complete."
+        leftovers.put(db, context.host_id, RENEW_KEY.name, key_change)
         leftovers.put(
             db, context.host_id, REVOKE_KEYS.name, "The SSH key of its old system still opens all nodes."
         )
