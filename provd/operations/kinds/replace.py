@@ -14,9 +14,6 @@ from provd.operations.steps.step import Situation, Step
 from provd.store.cluster import departures, replacements, safeguards, snapshots
 from provd.store.host_changes import Change
 
-LOCK_OUT = (dead_member.RENEW_KEY, dead_member.REMOVE_DEAD, dead_member.REVOKE_KEYS, dead_member.FORGET_CEPH)
-"""The key comes first: without it, the old system cannot return while the expected votes are lowered."""
-
 
 def _start(
     services: Services, change: Change, host: Host, operation: Operation, options: OperationOptions
@@ -45,7 +42,7 @@ def _start(
 
 def _instead_of(step: Step) -> tuple[Step, ...]:
     if step is leave.LEAVE:
-        return LOCK_OUT
+        return dead_member.LOCK_OUT
     if step in (
         boot.BOOT,
         boot.START_INSTALLER,

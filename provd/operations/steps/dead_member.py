@@ -403,3 +403,6 @@ FORGET_CEPH = Step(
     when=lambda it: it.options.safeguards.ceph,
 )
 SHARE_KEY = Step(name="share_key", title="Give the key to nodes that were offline", do=_share_key)
+
+LOCK_OUT = (RENEW_KEY, REMOVE_DEAD, REVOKE_KEYS, FORGET_CEPH)
+"""The key comes first: without it, the old system cannot return while the expected votes are lowered."""

@@ -13,6 +13,7 @@ from provd.domain.operations import Operation, Outcome
 from provd.operations.steps.adapt import ADAPT
 from provd.operations.steps.boot import TAKE_OVER
 from provd.operations.steps.context import INSTALLED, Context, Services
+from provd.operations.steps.dead_member import LOCK_OUT
 from provd.operations.steps.join import HOST_SECONDS, JOIN, join_deadline, run_once
 from provd.operations.steps.step import Step, Undo
 from provd.store import activity, operations, steps
@@ -38,7 +39,9 @@ def can_retry(context: Context) -> bool:
 
 def _is_too_early(db: Db, operation: Operation) -> bool:
     """A retry neither takes a system over nor locks the old one out."""
-    return [row.phase for row in steps.of(db, operation.id) if row.started][-1:] == [TAKE_OVER]
+    lock_out = {step.name for step in LOCK_OUT}
+    last = [row for row in steps.of(db, operation.id) if row.started][-1:]
+    return any(row.phase == TAKE_OVER or row.name in lock_out for row in last)
 
 
 def keep_for_retry(services: Services, change: Change, host: Host, operation: Operation) -> None:

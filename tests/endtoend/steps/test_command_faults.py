@@ -161,6 +161,8 @@ def cases():
             yield from ((kind, fault, number) for number in numbers for fault in FAULTS)
         else:
             yield kind, Random(f"{kind} {SEED}").choice(FAULTS), DRAWN
+    if not ends:
+        yield "replacement", "after", 2  # In its lock-out, after the installation. A retry would skip that.
 
 
 @pytest.mark.parametrize(("kind", "fault", "number"), list(cases()))
