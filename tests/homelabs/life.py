@@ -21,7 +21,8 @@ from homelabs.data import Mark
 from homelabs.owner import DeadEnd, Owner
 
 EVENTS = 10
-FENCING_SECONDS = 120
+FENCING_SECONDS = 60
+"""HA waits so long before it fences a node, and again before it recovers the services."""
 PATIENCE = 100
 """After so many seconds, the owner cancels an operation."""
 _ADVICE = re.compile(r"`((?:pvesr|pvesm|pct|qm|ha-manager) [^`]+)`(?: on (pve\d))?")
@@ -115,9 +116,10 @@ class Life:
         if failure == "disk":
             self.replace_disk(node)
         if has_ha and self.world.cluster.read().quorate:
-            await trio.sleep(FENCING_SECONDS)
-            with self.world.cluster.edit() as state:
-                ha.recover(state, node)
+            for action in (ha.fence, ha.recover):
+                await trio.sleep(FENCING_SECONDS)
+                with self.world.cluster.edit() as state:
+                    action(state, node)
             self.run_jobs()
 
     async def switch_off(self, node):

@@ -49,9 +49,17 @@ def settle(state: ClusterState, now: float) -> None:
                 _move(state, resource, node, moment)
 
 
+def fence(state: ClusterState, node: str) -> None:
+    """The node has been offline for a minute. HA now waits another one for its lock (NodeStatus.pm)."""
+    for resource in state.ha_resources:
+        if (resource.node, resource.state) == (node, "started"):
+            resource.state = "fence"
+
+
 def recover(state: ClusterState, node: str) -> None:
     """HA has fenced this node. It chooses targets without looking at their disks (Manager.pm)."""
-    for resource in [one for one in state.ha_resources if (one.node, one.state) == (node, "started")]:
+    fence(state, node)
+    for resource in [one for one in state.ha_resources if (one.node, one.state) == (node, "fence")]:
         guest = next(one for one in state.guests if resource.sid.endswith(f":{one.vmid}"))
         if (target := _best_target(state, resource)) is None:
             resource.state = "recovery"
