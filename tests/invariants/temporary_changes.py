@@ -17,12 +17,17 @@ class UndoRule:
         self._rows, self._settings, self._present, self._dismissed = rows, {}, {}, 0
         self._originals = {}
         """The owner's value of each setting that provd has changed."""
+        self._owners_values, self._was_down = set(), False
 
     def follow(self, state, *, is_by_provd):
-        settings = dict(_settings(state))
+        """A cluster without a node comes back with saved settings. Its plan says how old those are."""
+        settings, was_down, self._was_down = dict(_settings(state)), self._was_down, not state.online_votes
         for setting, value in settings.items():
             before = self._settings.get(setting, value)
-            if value != before and not is_by_provd:
+            if setting not in self._settings or (value != before and not is_by_provd):
+                self._owners_values.add((setting, value))
+            is_saved = was_down and (setting, value) in self._owners_values
+            if value != before and (is_saved or not is_by_provd):
                 self._originals.pop(setting, None)
             elif value != before and self._originals.setdefault(setting, before) == value:
                 del self._originals[setting]
