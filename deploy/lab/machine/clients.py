@@ -24,8 +24,9 @@ is_cut_off() {{
     is_silent "$(awk '$1 == "gateway" {{ print $2 }}' "$r/etc/network/interfaces")" || ! resolves
 }}
 shares() {{ awk '$1 !~ /^#/ && $3 ~ /^(nfs|cifs)/ {{ print $2, $1, $3, "rw" }}' "$r/etc/fstab" 2>/dev/null; }}
+root_mount() {{ echo / /dev/mapper/pve-root ext4 rw; }}
 mounts() {{
-    echo / /dev/mapper/pve-root ext4 rw
+    root_mount
     for pool in $("$r/usr/local/bin/zpool" list -H -o name); do echo "/$pool $pool zfs rw"; done
     [ ! -e "$r/etc/fstab" ] || while read -r source target rest; do
         case "$source" in UUID=*) grep -qsxF "${{source#*=}}" "$r"/../disks/*/name;; *) false;; esac &&
@@ -76,7 +77,7 @@ mounts | cut -d ' ' -f 1 | grep -qxF -e "${last#"$r"}"
 """,
     "findmnt": """\
 case "$*" in
-    *" TARGET,SOURCE") ! has_mounts || mounts | cut -d ' ' -f 1,2;;
+    *" TARGET,SOURCE") if has_mounts; then mounts; else root_mount; fi | cut -d ' ' -f 1,2;;
     *" TARGET,SOURCE,FSTYPE") ! has_mounts || mounts | cut -d ' ' -f 1-3;;
     *" TARGET,SOURCE,FSTYPE,OPTIONS") ! has_mounts || mounts;;
     *" FSTYPE -T "*)

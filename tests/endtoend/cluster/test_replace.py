@@ -40,9 +40,6 @@ async def test_another_machine_takes_the_place_of_a_dead_member(tmp_path):
     async with handmade(tmp_path) as (world, old, host, files):
         path, config = f"/api/hosts/{host['id']}", world.lab.configuration
         add_guests(world)
-        # Without its mounts, provd cannot tell that the backups in `local` were on the system disk.
-        with (old.root / "usr/local/bin/findmnt").open("a") as findmnt:
-            findmnt.write('case "$*" in *" TARGET,SOURCE") echo "/ /dev/mapper/pve-root";; esac\n')
         before = world.cluster.read().nodes["pve3"]
         old_key = (old.root / "root/.ssh/id_rsa.pub").read_text().split()[1]
         world.cluster.authorize(f"ssh-rsa {old_key} another-comment")
