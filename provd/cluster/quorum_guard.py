@@ -5,6 +5,9 @@ resets it after 60 s (pve-ha-manager, watchdog-mux.c). So a script on it lowers 
 only that node is missing. It starts before the change and runs detached, because provd can die or lose its
 connection. Corosync raises the expected votes again when the node arrives, and refuses to lower them while
 it votes (votequorum.c).
+
+A node with most of the votes keeps its own quorum if it connects and is then cut off. So the script ends once
+corosync's Ring ID shows that such a node has connected, however briefly. Until then, its /etc/pve is empty.
 """
 
 from importlib.resources import files
@@ -22,40 +25,30 @@ STABLE_SECONDS = 120
 JOIN_SECONDS = 3600
 """The same for a join, whose undo takes the vote away again. provd ends that guard itself if it can."""
 
-LEAVE_SECONDS = 30
-"""The same for a leaving node that has most of the votes. It runs no guest, and is about to stop."""
-
-GUARDING = "guarding"
+MAJORITY_SECONDS = 30
+"""The same for a node that has most of the votes. If it leaves, it runs no guest, and is about to stop."""
 
 _GUARD = files(__package__).joinpath("quorum_guard.sh").read_text()
 _PID_FILE = '"${PROVD_ROOT:-}/run/provd-quorum-guard/pid"'
 
-# $4 is 0 for a new node with a majority. It has quorum before it connects, so two partitions could have it.
-# Only a reset is worse. The watchdog stays active for some minutes after the last HA service was removed.
-# The new process ID ends an earlier guard.
+# The guard gets the status from before the change. The new process ID ends an earlier guard.
 _START = f"""\
-r="${{PROVD_ROOT:-}}" pid_file={_PID_FILE} guard="$1"
+pid_file={_PID_FILE} guard="$1"
 shift
-[ "$4" != 0 ] || [ -e "$r/run/watchdog-mux.active" ] || [ -s "$r/etc/pve/ha/resources.cfg" ] || exit 0
 mkdir -p "${{pid_file%/*}}" && cd / || exit
+export LC_ALL=C
 trap "" HUP
-LC_ALL=C setsid sh -c "$guard" provd-quorum-guard "$pid_file" "$@" >"${{pid_file%/*}}/log" 2>&1 </dev/null &
-echo $! >"$pid_file" && echo {GUARDING}
+set -- "$pid_file" "$@" "$(corosync-quorumtool -s)"
+setsid sh -c "$guard" provd-quorum-guard "$@" >"${{pid_file%/*}}/log" 2>&1 </dev/null &
+echo $! >"$pid_file"
 """
 
 
 def guard_command(
-    hostname: str,
-    *,
-    member_votes: int,
-    votes: int,
-    stable_seconds: int = STABLE_SECONDS,
-    is_leaving: bool = False,
+    hostname: str, *, member_votes: int, votes: int, stable_seconds: int = STABLE_SECONDS
 ) -> str:
-    """Start the guard on the node that stays, and print `GUARDING` if it runs."""
-    # A node with a majority of its own would split the cluster if the guard acted after it has joined.
-    limit = LEAVE_SECONDS if is_leaving else 0
-    stable = stable_seconds if votes <= member_votes else limit
+    """Start the guard on the node that stays."""
+    stable = stable_seconds if votes <= member_votes else MAJORITY_SECONDS
     return shell(_START, _GUARD, hostname, str(member_votes), str(member_votes + votes), str(stable))
 
 
@@ -79,20 +72,15 @@ async def guard_quorum(
     if (member := _dependent_node(cluster, hostname, votes)) is None:
         return
     member_votes = cluster.without_node(hostname).expected_votes
-    is_leaving = (entry := cluster.node(hostname)) is not None and entry.online
-    command = guard_command(
-        hostname, member_votes=member_votes, votes=votes, stable_seconds=stable_seconds, is_leaving=is_leaving
-    )
+    command = guard_command(hostname, member_votes=member_votes, votes=votes, stable_seconds=stable_seconds)
     try:
-        done = await admin.run_in_any_shell(command, avoid=hostname, password=context.password)
+        await admin.run_in_any_shell(command, avoid=hostname, password=context.password)
     except ClusterFailed as exc:
         error = exc
     else:
-        if GUARDING in done.stdout:
-            message = f"{member} keeps its quorum without {hostname}, also if provd stops"
-            await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
-            return
-        error = ClusterFailed(f"{hostname} has a majority of its own")
+        message = f"{member} keeps its quorum without {hostname}, also if provd stops"
+        await context.report(Event.CLUSTER_EXPECTED_VOTES, message)
+        return
     if await admin.uses_ha(context.password, avoid=hostname):
         raise ClusterFailed(
             f"HA would reset {member} without quorum; provd needs a shell there to prevent it: {error}"

@@ -2,12 +2,17 @@
 # Lowers the expected votes of a cluster of two whenever only one certain node is missing. See quorum_guard.py.
 # It ends when that node is removed or a third one is added, when corosync stops, or when $pid_file has another ID.
 
-pid_file="$1" node="$2" own_votes="$3" all_votes="$4" stable_seconds="$5"
+pid_file="$1" node="$2" own_votes="$3" all_votes="$4" stable_seconds="$5" status="$6"
 conf="${PROVD_ROOT:-}/etc/corosync/corosync.conf"
-pause=$((stable_seconds > 0 ? 3 : 1)) seconds_left=86400 seconds_to_be_listed=300 seconds_online=0
+pause=3 seconds_left=86400 seconds_to_be_listed=300 seconds_online=0
 
 has() { echo "$status" | grep -q "^$1: *$2 *$"; }
+ring_id() { echo "$status" | sed -n 's/^Ring ID: *//p'; }
 
+# Whether the node has not connected since it was first seen missing.
+stays_away() { [ -n "${ring_without_it=$(ring_id)}" ] && [ "$ring_without_it" = "$(ring_id)" ]; }
+
+has "Total votes" "$all_votes" || ring_without_it="$(ring_id)"
 while sleep "$pause" && read -r pid <"$pid_file" && [ "$pid" = $$ ]; do
     [ $((seconds_left -= pause)) -gt 0 ] || break
     status="$(corosync-quorumtool -s)"
@@ -22,8 +27,7 @@ while sleep "$pause" && read -r pid <"$pid_file" && [ "$pid" = $$ ]; do
         [ $((seconds_online += pause)) -lt "$stable_seconds" ] || break
     elif has Quorate No && has "Expected votes" "$all_votes"; then
         seconds_online=0
-        # A node with most of the votes keeps its own quorum if it returns and is then cut off.
-        [ "$all_votes" -le $((2 * own_votes)) ] || stable_seconds=0
+        [ "$all_votes" -le $((2 * own_votes)) ] || stays_away || break
         pvecm expected "$own_votes"
     fi
 done

@@ -184,7 +184,7 @@ Date:             DATE
 Quorum provider:  corosync_votequorum
 Nodes:            2
 Node ID:          0x00000001
-Ring ID:          1.14
+Ring ID:          1.c
 Quorate:          Yes
 
 Votequorum information

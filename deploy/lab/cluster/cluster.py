@@ -127,6 +127,7 @@ class Cluster:
             if observer := observer_of(self.directory):
                 observer.before_edit(state)
             yield state
+            state.ring += 4 * (_voters(state) != _voters(written))
             contents.realize(state)
             served_data.follow(state)
             volume_files.update(self.volumes, state)
@@ -255,6 +256,10 @@ class Cluster:
 @lru_cache(maxsize=1)
 def _load_shared(document: bytes) -> ClusterState:
     return ClusterState.load(json.loads(document))
+
+
+def _voters(state: ClusterState) -> set[str]:
+    return {name for name, node in state.nodes.items() if node.online}
 
 
 def _show_watchdog(machine: Machine, *, active: bool) -> None:

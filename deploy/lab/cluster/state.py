@@ -204,6 +204,7 @@ class ClusterState:
     name: str | None = "lab"
     profile: str = "pve91"
     config_version: int = 1
+    ring: int = 4  # corosync's Ring ID, which grows when a node connects or leaves
     expected_votes: int = 1
     api_port: int = 0  # one port for all members, where Proxmox has 8006; 0 until the first one listens
     ssh_port: int = 0  # the same for SSH, where Proxmox has 22

@@ -64,7 +64,7 @@ def quorum_information(partition: Partition) -> str:
         "Quorum provider:  corosync_votequorum\n"
         f"Nodes:            {len(nodes)}\n"
         f"Node ID:          0x{nodes[partition.me].nodeid if nodes else 0:08x}\n"
-        f"Ring ID:          {lowest:x}.{4 * (state.config_version + len(nodes)):x}\n"
+        f"Ring ID:          {lowest:x}.{state.ring:x}\n"
         f"Quorate:          {'Yes' if partition.quorate else 'No'}\n\n"
         "Votequorum information\n----------------------\n"
         f"Expected votes:   {partition.expected_votes}\n"

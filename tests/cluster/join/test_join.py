@@ -26,9 +26,9 @@ from provd.cluster.join import commands
 from provd.cluster.join.join import ClusterJoin, wait_for_certificate
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
-from provd.cluster.quorum_guard import guard_quorum
 from provd.cluster.ssh.host import HostSsh
 from provd.domain.activity import Event
+from provd.domain.cluster.snapshot import Membership
 from provd.domain.errors import ClusterFailed, JoinFailed
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
@@ -285,8 +285,9 @@ async def test_a_bare_addnode_lets_the_watchdog_expire(scene):
 
 
 @alone
-@pytest.mark.parametrize("has_ha", [True, False])
-async def test_the_only_member_survives_a_hanging_join_without_provd(scene, has_ha):
+@pytest.mark.parametrize(("has_ha", "votes"), [(True, 1), (False, 1), (False, 2)])
+async def test_the_only_member_survives_a_hanging_join_without_provd(scene, monkeypatch, has_ha, votes):
+    monkeypatch.setattr(type(scene.context), "membership", Membership(votes=votes))
     if has_ha:
         use_ha(scene)
     scene.faults(udp_blocked=True)
@@ -297,18 +298,8 @@ async def test_the_only_member_survives_a_hanging_join_without_provd(scene, has_
     assert not watchdog_resets(scene.lab.cluster.history(), math.inf)
     scene.faults(udp_blocked=False)
     await scene.join()
-    assert scene.lab.cluster.read().expected_votes == 2
+    assert scene.lab.cluster.read().expected_votes == 1 + votes
     assert not (scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid").exists()
-
-
-@pytest.mark.parametrize("scene", [(1, True)], indirect=True)
-@pytest.mark.parametrize("has_ha", [True, False])
-async def test_only_the_watchdog_justifies_lowered_votes_beside_a_host_with_a_majority(scene, has_ha):
-    if has_ha:
-        use_ha(scene)
-    await guard_quorum(scene.context, scene.lab.admin, await scene.lab.admin.cluster(None), votes=2)
-    pid_file = scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid"
-    assert (pid_file.exists(), "a majority of its own" in scene.lab.told()[-1]) == (has_ha, not has_ha)
 
 
 @pytest.mark.usefixtures("no_shell")
