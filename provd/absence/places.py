@@ -209,7 +209,7 @@ class Places:
             view = self._view(member.name) or NodeLayout()
             nodes[member.name.lower()] = evolve(
                 view,
-                addresses=view.addresses | {str(member.address), *member.links.values()},
+                addresses=view.addresses | member.addresses,
                 contents=self.facts.contents if self.facts.is_this_host(member.name) else {},
             )
         return ClusterLayout(storages=self.storages, servers=self.servers, nodes=nodes)

@@ -126,6 +126,18 @@ async def test_a_guest_on_another_node_shares_the_fate_of_its_file_server(lab):
     assert [one.guests for one in found.scenarios[0].stops if one.name == "other guests"] == [(100,)]
 
 
+@pytest.mark.parametrize(
+    ("origin", "expected"),
+    [("10.0.0.3", "none nothing"), (SERVER, "none nothing"), ("10.0.0.50", "rescue shared")],
+)
+async def test_a_share_that_another_node_passes_on_dies_with_its_origin(lab, origin, expected):
+    lab.storages["first"] = share(origin, export="/srv/vms")
+    lab.storages["second"] = share("10.0.0.2", export="/mnt/pve/first/more")
+    lab.guest(139, SERVES)
+    lab.guest(100, on="second")
+    assert ways(await lab.look()) == [expected] * 2
+
+
 async def test_a_router_is_not_restored_from_behind_itself(lab):
     nas = Service(role=Role.STORAGE, host="10.0.0.50", storage="nas", node="pve3", via=SERVER)
     lab.uses(nas, Service(role=Role.GATEWAY, host=SERVER, node="pve3"))

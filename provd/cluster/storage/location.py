@@ -39,8 +39,8 @@ class Location:
     """It is marked as shared, so its disk may belong to a SAN. `survives` takes it for a local one."""
     targets: tuple["Location", ...] = ()
     """The iSCSI targets that it may be on. With multipath, a volume group does not name its own."""
-    exported_by: str = ""
-    """The node that is its file server, in lower case."""
+    exported_by: frozenset[str] = frozenset()
+    """The node that is its file server, and those that pass its share on, in lower case."""
     guests: tuple[int, ...] = ()
     """The guests that serve it. If the owner has named its server, it can also have a `node`."""
     unknown_server: str = ""
@@ -49,11 +49,11 @@ class Location:
     """The mount point of its share, if it was reached through one."""
 
     def is_exported_by(self, node: str) -> bool:
-        return bool(node) and self.exported_by == node.lower()
+        return node.lower() in self.exported_by
 
     def needs(self, node: str) -> bool:
         """Whether it is out of reach while this node is off."""
-        return bool(node) and node.lower() in (self.node, self.exported_by)
+        return bool(node) and node.lower() in (self.node, *self.exported_by)
 
 
 def locate(volume: str, node: str, layout: ClusterLayout) -> Location:
@@ -88,7 +88,9 @@ def locate_service(
     nodes = (name for name, other in layout.nodes.items() if service.is_machine(name, other.addresses))
     if server := node.lower() if service.names & _LOOPBACK else next(nodes, ""):
         found = locate_path(export, server, layout, hops + 1)
-        return evolve(found, exported_by=server, guests=found.guests or guests, share="")
+        return evolve(
+            found, exported_by=found.exported_by | {server}, guests=found.guests or guests, share=""
+        )
     is_known = service.macs or guests or service.names & _LOOPBACK
     return Location(guests=guests, unknown_server="" if is_known else service.host)
 

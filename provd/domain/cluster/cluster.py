@@ -32,6 +32,10 @@ class Node:
     links: Mapping[int, str] = MappingProxyType({})
     """Corosync links: number to address, or to a name that all members can resolve."""
 
+    @property
+    def addresses(self) -> frozenset[str]:
+        return frozenset(str(address) for address in (self.address, *self.links.values()) if address)
+
 
 @frozen(kw_only=True)
 class Cluster:

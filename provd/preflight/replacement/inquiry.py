@@ -39,7 +39,8 @@ class Inquiry:
 
     @cached_property
     def layout(self) -> ClusterLayout:
-        return self.dead.in_cluster(self.node, self.storages, self.servers)
+        members = self.view.cluster.nodes if self.view.cluster else ()
+        return self.dead.in_cluster(self.node, self.storages, self.servers, members)
 
     def locate(self, volume: str, node: str) -> Location:
         """Return where a volume, a storage or a path of this node is, according to provd's records."""

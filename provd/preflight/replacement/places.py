@@ -1,6 +1,6 @@
 """Tells from the snapshot of a dead member on which of its disks a volume was."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from functools import cached_property
 
 from attrs import evolve, frozen
@@ -9,6 +9,7 @@ from provd.cluster.replace.remains import StorageDefinition
 from provd.cluster.storage.layout import ClusterLayout, Mount, NodeLayout
 from provd.cluster.storage.location import Location
 from provd.cluster.storage.survival import Loss, Survival, survives
+from provd.domain.cluster.cluster import Node
 from provd.domain.cluster.fates import Place
 from provd.domain.cluster.servers import Servers
 from provd.domain.disks.contents import RUNNING_SYSTEM, installer_pools
@@ -29,12 +30,22 @@ class DeadNode:
     addresses: frozenset[str] = frozenset()
 
     def in_cluster(
-        self, name: str, storages: Mapping[str, StorageDefinition], servers: Servers
+        self,
+        name: str,
+        storages: Mapping[str, StorageDefinition],
+        servers: Servers,
+        members: Iterable[Node] = (),
     ) -> ClusterLayout:
-        """Return the layout of its cluster, in which only this node has disks."""
+        """Return the layout of its cluster, in which the other nodes only have shares and no disks."""
         parsed = {storage.storage: storage.parsed() for storage in storages.values()}
-        own = self._layout.with_shares(name, servers.services, parsed.values())
-        return ClusterLayout(storages=parsed, servers=servers, nodes={name.lower(): own} if name else {})
+        layouts = {name.lower(): self._layout} if name else {}
+        for member in members:
+            layouts.setdefault(member.name.lower(), NodeLayout(addresses=member.addresses))
+        nodes = {
+            node: layout.with_shares(node, servers.services, parsed.values())
+            for node, layout in layouts.items()
+        }
+        return ClusterLayout(storages=parsed, servers=servers, nodes=nodes)
 
     def place_of(self, location: Location, name: str) -> Place:
         """Return what has become of a location. A share that it had mounted counts as a data disk."""

@@ -176,7 +176,7 @@ async def test_the_guard_lowers_no_votes_once_a_node_with_a_majority_has_connect
                 looks.write(b"\n")
                 await survivor.until(quorate=True)
 
-            with open(os.open(ended, os.O_RDONLY | os.O_NONBLOCK), "rb") as guard:
+            with os.fdopen(os.open(ended, os.O_RDONLY | os.O_NONBLOCK), "rb") as guard:
                 async with running_corosync(second, tmp_path / "pve2", both, key):
                     await survivor.until_members(2)
                 await survivor.until(quorate=False)
