@@ -29,7 +29,7 @@ class UncompressedRoom:
         """Return the room that the restored volumes lack where they leave ZFS."""
         defined = self.facts.storages
         datasets = {
-            disk.key: f"{source.pool}/{disk.name.rpartition(':')[2].rpartition('/')[2]}"
+            disk.key: source.dataset_of(disk.name)
             for disk in guest.disks
             if disk.key in row.storages and sizes.is_subvolume(disk)
             if (source := defined.get(disk.storage)) is not None and source.type == "zfspool"

@@ -158,6 +158,10 @@ class StorageDefinition:
     def is_on(self, node: str) -> bool:
         return not self.nodes or node.lower() in self.nodes.lower().split(",")
 
+    def dataset_of(self, volume: str) -> str:
+        """Return the ZFS dataset of a volume. The name of a linked clone begins with that of its base."""
+        return f"{self.pool}/{volume.partition(':')[2].rpartition('/')[2]}"
+
 
 @frozen
 class Directory:

@@ -144,9 +144,9 @@ class GuestVolumes:
         for storage in sorted({name.partition(":")[0] for name in self._replicated - copies.keys()}):
             own = await self._datasets(self.guest.node, [storage])
             needed = sum(own[name].used for name in (self._replicated & own.keys()) - copies.keys())
-            if needed > await read_room(self._on(target), storage):
+            if needed > (free := await read_room(self._on(target), storage)):
                 return (
-                    f"the storage {storage} on {target} lacks {size(needed)} for a new replica. "
+                    f"a new replica needs {size(needed)}, and {storage} on {target} has {size(free)} free. "
                     f"`provd host volumes {target.lower()}` lists its old volumes"
                 )
         return ""

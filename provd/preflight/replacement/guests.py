@@ -289,7 +289,7 @@ class FateReader(Inquiry):
         storage = self.storages.get(volume.storage)
         if storage is None or storage.type != "zfspool" or not storage.is_on(node):
             return ""
-        return f"{storage.pool}/{volume.name.partition(':')[2].rpartition('/')[2]}"
+        return storage.dataset_of(volume.name)
 
 
 def _unless_hidden(found: VolumeFate, guest: StoredGuest, storage: StorageDefinition | None) -> VolumeFate:

@@ -245,7 +245,7 @@ async def test_a_job_waits_for_room_beside_the_old_volume(tmp_path):
         with lab.world.cluster.edit() as state:
             contents.storage_of(state, DISK).free["pve3"] = 1 << 20
         await lab.world.power_on_member(lab.machine)
-        await lab.until_unfinished("lacks 1 GiB for a new replica")
+        await lab.until_unfinished("a new replica needs 1 GiB")
         assert lab.targets == {"pve1": True}
         with lab.world.cluster.edit() as state:
             contents.storage_of(state, DISK).free.clear()
@@ -330,7 +330,7 @@ async def test_a_job_that_waits_is_reported_although_its_step_was_dismissed(tmp_
             contents.storage_of(state, DISK).free["pve3"] = 1 << 20
         await lab.world.power_on_member(lab.machine)
         with trio.fail_after(lab.world.patience):
-            while "lacks 1 GiB for a new replica" not in str(lab.world.rows("SELECT * FROM duties")):
+            while "a new replica needs 1 GiB" not in str(lab.world.rows("SELECT * FROM duties")):
                 await wait_for_change(0.2)
 
 
