@@ -10,7 +10,7 @@ from random import Random
 import trio
 from attrs import evolve
 
-from deploy.lab.cluster import contents, ha, served_data
+from deploy.lab.cluster import contents, ha, history, served_data
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.machine import outage
 from deploy.lab.machine.machine import Phase
@@ -112,14 +112,18 @@ class Life:
         if failure == "network":
             await outage.cut_off(self.site.machines[node])
             return
+        was_master = history.ha_master(self.world.cluster.read(), true_time()) == node
         await self.switch_off(node)
         if failure == "disk":
             self.replace_disk(node)
         if has_ha and self.world.cluster.read().quorate:
-            for action in (ha.fence, ha.recover):
-                await trio.sleep(FENCING_SECONDS)
+            await trio.sleep(FENCING_SECONDS)
+            if not was_master:  # A new master gets the lock of the old one at once, and never shows `fence`.
                 with self.world.cluster.edit() as state:
-                    action(state, node)
+                    ha.fence(state, node)
+            await trio.sleep(FENCING_SECONDS)
+            with self.world.cluster.edit() as state:
+                ha.recover(state, node)
             self.run_jobs()
 
     async def switch_off(self, node):

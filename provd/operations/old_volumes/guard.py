@@ -298,7 +298,7 @@ class ReplicationGuard:
     def _to_remove(self, view: ClusterView, vmid: int) -> list[ReplicationJob]:
         paused = self._paused(vmid)
         jobs = (job for job in view.jobs_of(vmid) if paused and paused.job(job.id))
-        return [job for job in jobs if job.source in view.online or _ha_state(view, vmid) in _FENCED]
+        return [job for job in jobs if job.source in view.online or _will_turn(view, job)]
 
     def _paused(self, vmid: int) -> PausedReplication | None:
         return self.fleet.store.read(paused_replication.by_guest).get(vmid)
@@ -317,7 +317,7 @@ class ReplicationGuard:
 
 
 def _will_turn(view: ClusterView, job: ReplicationJob) -> bool:
-    """Whether HA is about to start a replica."""
+    """Whether HA is about to start a replica. If its master has died, it shows no `fence` before that."""
     state = _ha_state(view, job.guest)
     return state in _FENCED or (state == "started" and job.source not in view.online)
 

@@ -191,7 +191,7 @@ async def test_ha_starts_a_replica_and_the_node_comes_back_without_any_operation
         with lab.world.cluster.edit() as state:
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         await lab.die()
-        await lab.until_targets(pve1=False, pve2=False)
+        await lab.until_targets()
         lab.take_over(node)
         [third] = {"pve1", "pve2"} - {node}
         await lab.until_targets(**{third: True})
@@ -215,7 +215,7 @@ async def test_a_node_that_returns_before_ha_acts_keeps_its_jobs_and_replicas(tm
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
             state.replication[0].disable = True
         await lab.die()
-        await lab.until_targets(pve1=False, pve2=False)
+        await lab.until_targets()
         await lab.world.power_on_member(lab.machine)
         await lab.until_nothing_is_left()
         after = lab.world.cluster.read()
@@ -262,7 +262,7 @@ async def test_no_job_points_at_an_old_volume_that_keeps_its_name_until_the_owne
             state.guests.append(Guest(vmid=200, node="pve3", status="stopped", config={"unused0": DISK}))
             state.replication[1].disable = True
         await lab.die()
-        await lab.until_targets(pve1=False, pve2=False)
+        await lab.until_targets()
         await lab.world.stop()
         lab.take_over("pve2")
         with lab.world.cluster.edit() as state:
@@ -317,7 +317,7 @@ async def test_neither_a_node_without_ssh_nor_a_stuck_guest_delays_a_pause(tmp_p
         sshd.close_ports()
         sshd.drop_sessions()
         await lab.die()
-        await lab.until_targets(pve1=False, pve2=False, pve3=True)
+        await lab.until_targets(pve3=True)
 
 
 @pytest.mark.simulated
@@ -369,7 +369,7 @@ async def test_a_node_that_reboots_while_ha_fences_it_keeps_its_data_despite_a_f
             state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
         await lab.die()
         if not has_provd:
-            await lab.until_targets(pve1=False, pve2=False)
+            await lab.until_targets()
         with lab.world.cluster.edit() as state:
             state.ha_resources[0].state, state.guests[0].status = "fence", "stopped"
         await lab.world.power_on_member(lab.machine)
