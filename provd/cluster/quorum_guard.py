@@ -38,7 +38,9 @@ shift
 mkdir -p "${{pid_file%/*}}" && cd / || exit
 export LC_ALL=C
 trap "" HUP
-set -- "$pid_file" "$@" "$(corosync-quorumtool -s)"
+status="$(corosync-quorumtool -s)"
+echo "$status" | grep -q "^Ring ID" || {{ echo "corosync does not answer" >&2; exit 1; }}
+set -- "$pid_file" "$@" "$status"
 setsid sh -c "$guard" provd-quorum-guard "$@" >"${{pid_file%/*}}/log" 2>&1 </dev/null &
 echo $! >"$pid_file"
 """
@@ -62,9 +64,10 @@ async def guard_quorum(
     admin: ClusterAdmin,
     cluster: Cluster,
     votes: int,
-    stable_seconds: int = STABLE_SECONDS,
+    *,
+    is_joining: bool = False,
 ) -> None:
-    """Start the guard if the cluster will need the votes of the host.
+    """Start the guard if the cluster will need the votes of the host, which is about to leave or to join.
 
     If it does not start, this raises `ClusterFailed` in a cluster with HA, and only warns in others.
     """
@@ -72,7 +75,12 @@ async def guard_quorum(
     if (member := _dependent_node(cluster, hostname, votes)) is None:
         return
     member_votes = cluster.without_node(hostname).expected_votes
-    command = guard_command(hostname, member_votes=member_votes, votes=votes, stable_seconds=stable_seconds)
+    if votes > member_votes and not is_joining and not cluster.quorate:
+        raise ClusterFailed(
+            f"{hostname} runs but is cut off from {member}, and has quorum alone. Repair its corosync link"
+        )
+    seconds = JOIN_SECONDS if is_joining else STABLE_SECONDS
+    command = guard_command(hostname, member_votes=member_votes, votes=votes, stable_seconds=seconds)
     try:
         await admin.run_in_any_shell(command, avoid=hostname, password=context.password)
     except ClusterFailed as exc:

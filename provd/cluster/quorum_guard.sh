@@ -10,7 +10,7 @@ has() { echo "$status" | grep -q "^$1: *$2 *$"; }
 ring_id() { echo "$status" | sed -n 's/^Ring ID: *//p'; }
 
 # Whether the node has not connected since it was first seen missing.
-stays_away() { [ -n "${ring_without_it=$(ring_id)}" ] && [ "$ring_without_it" = "$(ring_id)" ]; }
+stays_away() { [ "${ring_without_it=$(ring_id)}" = "$(ring_id)" ]; }
 
 has "Total votes" "$all_votes" || ring_without_it="$(ring_id)"
 while sleep "$pause" && read -r pid <"$pid_file" && [ "$pid" = $$ ]; do

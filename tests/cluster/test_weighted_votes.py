@@ -11,9 +11,8 @@ VOTES = """\
 echo "Expected votes: 3"
 look="$(echo {looks} | cut -c "$(grep -c ^corosync-quorumtool "$PROVD_ROOT/run/calls")")"
 case "$look" in
-    +) echo "Total votes: 3";;
+    +) echo "Total votes: 3" && echo "Ring ID: 1.0";;
     [0-9]) echo "Quorate: No" && echo "Ring ID: 1.$look";;
-    x) exit 1;;
     *) : >"$PROVD_ROOT/etc/corosync/corosync.conf";;
 esac
 """
@@ -27,7 +26,6 @@ esac
         ("1+3", 0),
         ("13", 0),
         ("113", 1),
-        ("x1", 0),
         ("+++2", 1),
         ("+" * 20 + "2", 0),
         ("+2+4", 1),
@@ -35,7 +33,7 @@ esac
     ],
 )
 async def test_the_guard_only_covers_its_join_or_its_stop(tmp_path, looks, lowerings):
-    """In each look, the node votes (+), the call fails (x), or the node is missing in the ring with that ID.
+    """In each look, the node votes (+), or is missing in the ring with that ID.
 
     The first look is before the change.
     """
@@ -49,3 +47,10 @@ async def test_the_guard_only_covers_its_join_or_its_stop(tmp_path, looks, lower
     await node.run(guard_command("pve2", member_votes=1, votes=2))
     await node.run("cat run/ended")
     assert node.calls().count("pvecm expected 1") == lowerings
+
+
+async def test_the_guard_does_not_start_without_the_ring(tmp_path):
+    node = FakeRoot(tmp_path)
+    node.program("corosync-quorumtool", "exit 1")
+    done = await node.run(guard_command("pve2", member_votes=1, votes=2))
+    assert (done.exit_status, done.last_lines) == (1, "corosync does not answer")

@@ -65,12 +65,15 @@ systemctl start corosync pve-cluster || fail "corosync did not start, see \\`jou
 echo "{WAITING_FOR_QUORUM}"
 since=
 while :; do
-    if LC_ALL=C timeout --foreground 5 corosync-quorumtool -s 2>&1 | grep -q '^Quorate: *Yes'; then
+    status="$(LC_ALL=C timeout --foreground 5 corosync-quorumtool -s 2>&1)"
+    if echo "$status" | grep -q '^Quorate: *Yes'; then
         timeout --foreground -s KILL 5 test -e "$r/etc/pve/pve-root-ca.pem" && break
         since="${{since:-$(date +%s)}}"
     fi
     if [ -n "$since" ] && [ $(($(date +%s) - since)) -ge "$2" ]; then
         systemctl stop corosync
+        ! echo "$status" | grep -q '^Nodes: *1$' \\
+            || fail "corosync did not connect within $2 s: check its links, and firewalls for UDP 5405-5412"
         fail "corosync connected, but /etc/pve did not arrive within $2 s: check the MTU of its links"
     fi
     systemctl -q is-active corosync || fail "corosync stopped, see \\`journalctl -u corosync\\`"

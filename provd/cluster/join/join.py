@@ -22,7 +22,7 @@ from provd.cluster.join.rules import fit_links, leftovers, membership_problem, o
 from provd.cluster.leave.remove_node import ManualStepNeeded, remove_node
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
-from provd.cluster.quorum_guard import JOIN_SECONDS, guard_quorum, release_guard
+from provd.cluster.quorum_guard import guard_quorum, release_guard
 from provd.cluster.ssh.host import HostSsh
 from provd.domain.activity import Event
 from provd.domain.cluster.cluster import Cluster
@@ -158,7 +158,7 @@ class ClusterJoin:
             request["votes"] = str(context.membership.votes)
         await add_names(session, names)
         votes = entry.votes if entry else context.membership.votes
-        await guard_quorum(context, self._admin, cluster, votes, JOIN_SECONDS)
+        await guard_quorum(context, self._admin, cluster, votes, is_joining=True)
         if not was_added(context):
             chosen = ", ".join(f"{address} on link {number}" for number, address in links.items())
             await context.report(Event.JOIN_PROGRESS, f"adding {hostname} to the cluster with {chosen}")

@@ -26,6 +26,7 @@ from provd.cluster.join import commands
 from provd.cluster.join.join import ClusterJoin, wait_for_certificate
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
+from provd.cluster.quorum_guard import guard_quorum
 from provd.cluster.ssh.host import HostSsh
 from provd.domain.activity import Event
 from provd.domain.cluster.snapshot import Membership
@@ -300,6 +301,24 @@ async def test_the_only_member_survives_a_hanging_join_without_provd(scene, monk
     await scene.join()
     assert scene.lab.cluster.read().expected_votes == 1 + votes
     assert not (scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid").exists()
+
+
+@pytest.mark.parametrize("scene", [(1, True)], indirect=True)
+async def test_no_guard_starts_beside_a_leaving_host_that_has_quorum_alone(scene):
+    scene.lab.cluster.add_member("pve50", "127.77.0.50", online=False)
+    cluster = await scene.lab.admin.cluster(None)
+    with pytest.raises(ClusterFailed, match="Repair its corosync link"):
+        await guard_quorum(scene.context, scene.lab.admin, cluster, votes=2)
+    assert not (scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid").exists()
+
+
+@pytest.mark.parametrize("scene", [(1, True)], indirect=True)
+async def test_a_host_with_a_majority_says_that_it_has_not_connected(scene, monkeypatch):
+    monkeypatch.setattr(type(scene.context), "membership", Membership(votes=2))
+    monkeypatch.setattr(commands, "start_command", partial(commands.start_command, sync_seconds=0))
+    scene.faults(udp_blocked=True)
+    with pytest.raises(JoinFailed, match="corosync did not connect"):
+        await scene.join()
 
 
 @pytest.mark.usefixtures("no_shell")
