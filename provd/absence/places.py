@@ -10,7 +10,7 @@ from provd.absence.facts import Absence, AbsenceFacts, Purpose
 from provd.absence.replies import NodeView
 from provd.cluster.servers.uses import of_storages
 from provd.cluster.status.guest_config import GuestConfig, Volume, holds_data
-from provd.cluster.storage.layout import ClusterLayout, NodeLayout
+from provd.cluster.storage.layout import ClusterLayout
 from provd.cluster.storage.location import (
     Location,
     backups_in,
@@ -204,15 +204,16 @@ class Places:
     @cached_property
     def _layout(self) -> ClusterLayout:
         cluster, nodes = self.facts.cluster, {}
+        unread = ClusterLayout(storages=self.storages, servers=self.servers)
         members = cluster.nodes if cluster is not None else ()
         for member in sorted(members, key=lambda member: not self.facts.is_this_host(member.name)):
-            view = self._view(member.name) or NodeLayout()
+            view = self._view(member.name) or unread.of(member.name)
             nodes[member.name.lower()] = evolve(
                 view,
                 addresses=view.addresses | member.addresses,
                 contents=self.facts.contents if self.facts.is_this_host(member.name) else {},
             )
-        return ClusterLayout(storages=self.storages, servers=self.servers, nodes=nodes)
+        return evolve(unread, nodes=nodes)
 
     @cached_property
     def _loss(self) -> Loss:

@@ -116,4 +116,5 @@ class Death:
     def _loses(self, guest: StoredGuest, disk: Volume, outage: AssumedOutage) -> bool:
         """A share that is mounted already needs no name server."""
         missing = (one for one in outage.missing(disk.name, guest.node) if one.role is not Role.NAME_SERVER)
-        return self.is_server_of(disk.name, guest.node) or any(missing)
+        location = self.today.locate(disk.name, guest.node)
+        return location.is_exported_by(self.node) or location.is_passed_on_from(outage.down) or any(missing)

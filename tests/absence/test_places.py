@@ -71,6 +71,7 @@ STORAGES = {
     "nfs-tank": {"type": "nfs", "server": "10.9.0.3", "export": "/tank/vms"},
     "nfs-name": {"type": "nfs", "server": "files.lan", "export": "/tank/vms"},
     "nfs-v6": {"type": "nfs", "server": "[FD00:0::3]", "export": "/tank/vms"},
+    "passed-on": {"type": "nfs", "server": "10.0.0.2", "export": "/mnt/pve/nfs-system/more"},
     "smb": {"type": "cifs", "server": "PVE3.home.arpa", "share": "vms"},
     "lun": {"type": "iscsi", "portal": "10.0.0.3:3260"},
     "on-lun": {"type": "lvm", "vgname": "x", "shared": 1, "base": "lun:0.0.1.scsi-1"},
@@ -310,6 +311,13 @@ async def test_a_guest_of_another_node(read, line, while_it_runs, while_it_is_st
     ):
         facts = await read(absence, guest(100, line, on="pve1", status=status))
         assert blocked(absence, facts) == ({"storage": {100}} if blocks else {}), absence.purpose
+
+
+async def test_a_node_that_was_not_read_can_pass_on_a_share_of_the_erased_disk(read):
+    facts = await read(
+        REBUILD, guest(100, disk("passed-on"), on="pve1", status="stopped"), more=["nfs-system"]
+    )
+    assert blocked(REBUILD, facts) == {"storage": {100}}
 
 
 async def test_a_disk_that_a_migration_has_left_behind_blocks(read):

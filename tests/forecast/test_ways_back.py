@@ -138,6 +138,15 @@ async def test_a_share_that_another_node_passes_on_dies_with_its_origin(lab, ori
     assert ways(await lab.look()) == [expected] * 2
 
 
+@pytest.mark.parametrize("origin", ["10.0.0.3", SERVER])
+async def test_a_guest_on_another_node_stops_with_the_origin_of_its_share(lab, origin):
+    lab.storages["first"] = share(origin, export="/srv/vms")
+    lab.storages["second"] = share("10.0.0.2", export="/mnt/pve/first/more")
+    lab.guest(139, SERVES)
+    lab.guest(100, on="second", node="pve1")
+    assert ways(await lab.look()) == ["none nothing"] * 2
+
+
 async def test_a_router_is_not_restored_from_behind_itself(lab):
     nas = Service(role=Role.STORAGE, host="10.0.0.50", storage="nas", node="pve3", via=SERVER)
     lab.uses(nas, Service(role=Role.GATEWAY, host=SERVER, node="pve3"))

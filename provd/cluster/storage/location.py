@@ -51,6 +51,10 @@ class Location:
     def is_exported_by(self, node: str) -> bool:
         return node.lower() in self.exported_by
 
+    def is_passed_on_from(self, guests: Collection[int]) -> bool:
+        """Whether a node is its file server, and only passes on what these guests serve."""
+        return bool(self.exported_by and self.guests) and all(vmid in guests for vmid in self.guests)
+
     def needs(self, node: str) -> bool:
         """Whether it is out of reach while this node is off."""
         return bool(node) and node.lower() in (self.node, *self.exported_by)

@@ -52,7 +52,9 @@ class Inquiry:
 
     def has_died(self, place: str, node: str) -> bool:
         """Whether the server of a storage, a volume or a path is known not to answer."""
-        return self.is_served_by_dead(place, node) or bool(self.outage.why_dead(place, node))
+        if self.is_served_by_dead(place, node) or self.outage.why_dead(place, node):
+            return True
+        return self.locate(place, node).is_passed_on_from(self.outage.down)
 
     async def backups_on(
         self, storage: str, nodes: Sequence[str], guest: StoredGuest
