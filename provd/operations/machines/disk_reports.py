@@ -141,10 +141,15 @@ class DiskReports:
         vmids = sorted(vmid for name, vmid in set_aside if name == active.host.hostname)
         old = self.fleet.store.read(lambda db: rescued.old_volumes(db, active.host.id))
         waiting = sorted(self.fleet.store.read(lambda db: sitters.of(db, active.host.id)))
+        attempts = self.fleet.store.read(
+            lambda db: disk_selections.of_failed_installations(db, active.host.id)
+        )
 
         def decide(before: DiskSelection) -> DiskSelection:
             after = before.decided(keys, erase_too, keep)
-            erased = after.added_to(before)
+            # No guest has run on a disk since provd has installed on it.
+            own = [disk for one in attempts for disk in after.latest.find_all(one.erased, one.latest)]
+            erased = [disk for disk in after.added_to(before) if disk not in own]
             if losses := [
                 *_lost_copies(active.host, vmids, erased),
                 *_lost_old_volumes(active.host, old, before.with_old_data(erased)),

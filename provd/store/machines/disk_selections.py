@@ -28,6 +28,17 @@ def of_host(db: Db, host_id: HostId) -> DiskSelection | None:
     return find(db, operation.id) if operation is not None else None
 
 
+def of_failed_installations(db: Db, host_id: HostId) -> list[DiskSelection]:
+    """Those that got their answer file, among the failed attempts directly before the active operation."""
+    rows = db.execute(
+        """SELECT id, answered_at FROM operations WHERE host_id = ?1 AND outcome IS NOT NULL AND id > (
+               SELECT coalesce(max(id), 0) FROM operations WHERE host_id = ?1
+               AND (outcome = 'done' OR id NOT IN (SELECT operation_id FROM disk_selections)))""",
+        (host_id,),
+    )
+    return [found for row in rows.fetchall() if row["answered_at"] and (found := find(db, row["id"]))]
+
+
 def is_asking(db: Db, host_id: HostId) -> bool:
     """Whether the host's rebuild waits until an operator selects its disks."""
     selection = of_host(db, host_id)

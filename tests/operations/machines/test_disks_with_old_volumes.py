@@ -1,9 +1,11 @@
 """An answer to the question about disks does not erase what a guest still needs."""
 
+from contextlib import nullcontext
 from datetime import timedelta
 from types import SimpleNamespace
 
 import pytest
+from attrs import evolve
 
 from provd.domain.cluster.sit_out import Sitter
 from provd.domain.disks.contents import LVM, Content
@@ -12,13 +14,14 @@ from provd.domain.errors import Conflict
 from provd.domain.hosts import HostOptions, Mac
 from provd.domain.lifecycle import State
 from provd.domain.machines.hardware import Disk
-from provd.domain.operations import Kind
+from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.domain.rescue.home import OldVolume, RescuedGuest
 from provd.operations.going_home.record import give_up
 from provd.operations.machines.disk_reports import DiskReports
 from provd.store import hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import rescued, sitters
+from provd.store.database import timestamp
 from provd.store.host_changes import Fleet
 from provd.store.machines import disk_selections
 
@@ -68,3 +71,28 @@ async def test_a_data_disk_is_refused_while_a_guest_sits_out(store):
         await reports.select(operation.id, "pve3", [DATA.serial], "a test")
     await reports.select(operation.id, "pve3", [system.serial], "a test")
     assert store.read(lambda db: disk_selections.find(db, operation.id)).erased == (system,)
+
+
+@pytest.mark.parametrize(
+    ("outcome", "has_answer", "is_refused"),
+    [("cancelled", True, False), ("failed", True, False), ("cancelled", False, True), ("done", True, True)],
+)
+async def test_the_disk_of_a_failed_installation_has_no_old_volume(store, outcome, has_answer, is_refused):
+    fleet, first, reports = await question(store, ())
+
+    def repeat(change):
+        db, blank = change.db, evolve(SECOND_HAND, contents=())
+        selection = DiskSelection(names=(blank.serial,)).after_list(DiskList((DATA, blank), "first boot"))
+        asking = disk_selections.find(db, first.id)
+        disk_selections.put(db, first.id, selection)
+        db.execute("UPDATE operations SET answered_at = ?", (timestamp(change.at) if has_answer else None,))
+        operations.close(db, first.id, Outcome(outcome), UNEXPLAINED, change.at)
+        second = operations.open_(db, hosts.get(db, first.host_id), Kind.REBUILD, "a test", change.at)
+        disk_selections.put(db, second.id, asking)
+        return second
+
+    second = await fleet.change(repeat)
+    with pytest.raises(Conflict, match="--give-up"):
+        await reports.select(second.id, "pve3", [DATA.serial], "a test")
+    with pytest.raises(Conflict, match="--give-up") if is_refused else nullcontext():
+        await reports.select(second.id, "pve3", [SECOND_HAND.serial], "a test")
