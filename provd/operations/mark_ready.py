@@ -45,10 +45,10 @@ class ReadyMarker:
             return f"provd could not check the host: {exc}"
         node = cluster.node(host.hostname) if cluster is not None else None
         if node is None or not node.online:
-            raise Conflict(
-                f"{host.hostname} is not online in the cluster: start it and try again. If it is dead, "
-                "replace it. If it has left the cluster, rebuild it"
-            )
+            advice = "start it and try again. If it is dead, replace it"
+            if node is None:
+                advice = "it is not listed there. Repeat its rebuild or replacement"
+            raise Conflict(f"{host.hostname} is not online in the cluster: {advice}")
         return "it is online in the cluster"
 
 

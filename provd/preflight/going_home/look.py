@@ -56,7 +56,7 @@ async def look_at(admin: ClusterAdmin, host: Host, guests: Sequence[RescuedGuest
     view, witnesses = await ClusterView.read(admin), Witnesses(partial(run_on, admin))
     member = view.cluster.node(host.hostname) if view.cluster is not None else None
     if view.cluster is None or member is None or not member.online:
-        advice = f"Start it, or use `provd host replace {host.hostname}`"
+        advice = f"{'Start it, or use' if member else 'Use'} `provd host replace {host.hostname}`"
         raise Conflict(f"{host.hostname} is not online in the cluster. {advice}")
     if not view.cluster.quorate:
         raise Conflict("the cluster has no quorum. Start its other nodes")

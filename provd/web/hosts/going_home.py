@@ -98,9 +98,15 @@ async def _plan(parts: Parts, host: Host, vmids: Sequence[int]) -> ReturnView:
         require_idle(change.db)  # A return that has begun meanwhile renames volumes.
         record.save_look(change.db, host.id, look)
 
-    read(require_idle)
     guests, spares = read(lambda db: (rescued.of(db, host.id), rescued.spares(db, host.id)))
-    look = await look_at(admin, host, [*guests.values(), *(one.guest for one in spares)])
+    try:
+        read(require_idle)
+        look = await look_at(admin, host, [*guests.values(), *(one.guest for one in spares)])
+    except Conflict as exc:
+        if recorded := [one.volume.name for one in read(lambda db: rescued.old_volumes(db, host.id))]:
+            note = f"provd has recorded these old volumes on it: {listed(recorded, 20)}"
+            raise Conflict(f"{str(exc).removesuffix('.')}. {note}") from exc
+        raise
     await parts.fleet.change(save)
     planner = read(lambda db: record.planner_for(db, host.id, look, admin, parts.protection))
     names = {one.volume.name for one in read(lambda db: rescued.spares(db, host.id))}

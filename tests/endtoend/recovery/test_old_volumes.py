@@ -339,6 +339,8 @@ async def test_the_old_volume_is_offered_if_the_second_node_dies_too(tmp_path):
         assert lab.type("pvesr delete 100-0") == 0
         await lab.die()
         await lab.rescue()
+        refusal = await provd("host", "volumes", "pve3", config=lab.world.lab.configuration)
+        assert f"these old volumes on it: {DISK}" in refusal.err
         await lab.world.member_down("pve2")
         await lab.world.power_on_member(lab.machine)
         await lab.provd("host rescue pve2 --old-system-is-off -y --wait")
