@@ -43,6 +43,8 @@ class Ways:
     failure: Failure
     known: dict[int, GuestForecast] = Factory(dict)
     _missing_in_rescue: dict[int, MissingRoom | None] = Factory(dict)
+    _taken_by_ha: set[int] = Factory(set)
+    """HA moves these guests to their replicas, so a replacement does not find them on their node."""
 
     def moment(self, way: Way) -> Aftermath:
         return Aftermath.at(self.death, self.failure, way, dict(self.known))
@@ -68,6 +70,8 @@ class Ways:
                 for copy in (one for one in (guest.replica, guest.backup) if one is not None):
                     self._keep(await _judge(moment, stored, guest, copy, Way.BY_HAND))
                 continue
+            if guest.is_in_hands_of_ha and row.source is Source.REPLICA:
+                self._taken_by_ha.add(row.vmid)
             for_copies = missing_room(facts, stored, guest.backup, row.target, row.storages)
             shortages = filter(None, (for_copies, await uncompressed.missing(stored, row)))
             self._missing_in_rescue[row.vmid] = max(shortages, key=lambda room: room.is_known, default=None)
@@ -119,6 +123,8 @@ class Ways:
     def _could_gain(self, guest: StoredGuest, way: Way) -> bool:
         if (found := self.known.get(guest.vmid)) is None:
             return True
+        if guest.vmid in self._taken_by_ha and found.way is Way.RESCUE:
+            return False
         return any(_drawbacks(found)) or (way is found.way and found.data_at is not None)
 
     def _keep(self, new: GuestForecast) -> bool:

@@ -9,10 +9,10 @@ from pathlib import Path
 from attrs import evolve
 
 from cases.case_file import Case, Node
-from deploy.lab.cluster import backup_jobs, backups, contents, qdevice
+from deploy.lab.cluster import backup_jobs, backups, contents, qdevice, transfers
 from deploy.lab.cluster.machine import Machine as Services
 from deploy.lab.cluster.servers import server
-from deploy.lab.cluster.state import ClusterState, Guest, HaResource, HaRule, Storage
+from deploy.lab.cluster.state import ClusterState, Guest, HaResource, HaRule, ReplicationJob, Storage
 from deploy.lab.machine.data_disks import Kind, write_data
 from deploy.lab.machine.hardware import Disk
 from deploy.lab.machine.root_directory import write_file
@@ -130,6 +130,12 @@ def _make_backups(state: ClusterState, case: Case, now: int) -> list[float]:
     weekly, daily = now - 4 * DAY, now - 10 * HOUR
     for at in (weekly, daily, now):
         data.work(without_cds(state), at)
+        for guest in (guest for guest in state.guests if guest.vmid in case.replicas and at == daily):
+            target = case.replicas[guest.vmid]
+            replica = ReplicationJob(id=f"{guest.vmid}-0", guest=guest.vmid, source=guest.node, target=target)
+            state.replication.append(replica)
+            transfers.replicate(state, guest, replica, at)
+            contents.describe(state)
         for _, _, job in _sections(case.jobs_cfg):
             if at == (weekly if job["schedule"][0].isalpha() else daily):
                 for guest in (guest for guest in state.guests if _selects(job, guest)):

@@ -80,6 +80,8 @@ class Case:
     addresses: dict[int, str] = Factory(dict)
     """Of virtual machines."""
     qdevice: str = ""
+    replicas: dict[int, str] = Factory(dict)
+    """The node to which each guest was replicated at the time of the daily backup."""
     ha: Sequence[int] = ()
     ha_nodes: Sequence[str] = ()
     new_machine: dict = Factory(dict)

@@ -61,6 +61,12 @@ def start_problems(state: ClusterState, guest: Guest, node: str) -> Iterator[str
         yield "cannot set up guest memory 'pc.ram': Cannot allocate memory"
 
 
+def lacks_bind_mount(state: ClusterState, guest: Guest, node: str) -> bool:
+    """A container does not start without the directory of a bind mount (pve-container, LXC.pm)."""
+    sources = (line.partition(",")[0] for key, line in guest.config.items() if re.fullmatch(r"mp\d+", key))
+    return any(path.startswith("/") and not _file(state, node, path) for path in sources)
+
+
 def _memory_of(guest: Guest) -> int:
     return int(guest.config.get("memory", 2048)) << 20
 
