@@ -6,6 +6,7 @@ from attrs import evolve
 from forecast.scripted_cluster import SERVER, SERVES, share
 from forecast.test_unsaved import JOB, home, look_at  # noqa: F401
 from forecast.test_ways_back import DATA, gaps, lab, ways  # noqa: F401
+from provd.cluster.servers import uses
 from provd.domain.cluster.cluster import HaRule, HaService
 from provd.domain.cluster.servers import Correction, Role, Service
 from provd.domain.forecast.gaps import gaps_of, risk_of
@@ -301,3 +302,11 @@ async def test_no_guest_is_promised_the_room_that_ha_takes_beside_a_replica(site
     site.survey = evolve(site.survey, ha_services=(HaService(sid="ct:102", node="pve3", state="started"),))
     found = await site.look()
     assert [ways(found, vmid)[1] for vmid in (101, 102)] == ["by_hand replica:1", "rescue replica:500"]
+
+
+async def test_an_export_in_the_fstab_of_another_node_survives_on_its_data_disk(site):
+    site.uses(*uses.of_node("pve1", "", [("me@10.0.0.3:/mnt/data/cloud", "/srv")]))
+    site.guest(100, "mp0: /srv,mp=/data", on="nas", node="pve1")
+    scenarios = (await site.look()).scenarios
+    assert [one.guests[0].volumes[1].origin for one in scenarios] == ["data_disk", "nothing"]
+    assert site.survey.servers.services[0].source == "10.0.0.3:/mnt/data/cloud"

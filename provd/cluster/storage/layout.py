@@ -86,7 +86,7 @@ class NodeLayout:
         for service in services:
             is_listed = self.mounts.get(service.path, Mount()).server
             if service.path and service.node == node.lower() and not is_listed:
-                shares[service.path] = Mount(address=service.host)
+                shares[service.path] = Mount(service.source, address=service.host)
         return evolve(self, mounts={**self.mounts, **shares})
 
 

@@ -64,6 +64,8 @@ class Service:
     storage: str = ""
     path: str = ""
     """The mount point, if the node mounts it without Proxmox VE."""
+    source: str = ""
+    """What it mounts there, like `nas:/films`, without a user."""
     node: str = ""
     """The node that has seen it. Empty: provd itself, or the configuration of the cluster."""
     resolved: frozenset[str] = frozenset()

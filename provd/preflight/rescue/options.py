@@ -104,8 +104,12 @@ def _option(
 
 
 def _lost_data(facts: RescueFacts, one: Stranded, copy: Copy, node: str) -> Iterator[Loss]:
+    shares = [service for service in facts.servers.services if service.node == facts.node.lower()]
     for volume in one.guest.volumes:
-        if volume.key in copy.lacks:
+        share = next((share for share in shares if share.has_path(volume.name)), None)
+        if volume.key in copy.lacks and share is not None:
+            yield Loss(volume.key, f"{volume.name} is on a share of {share.host}: mount that on {node} too")
+        elif volume.key in copy.lacks:
             where = "is not on its storage" if volume.place is Place.ABSENT else f"stays on {facts.node}"
             held = "" if copy.source is Source.SHARED else f", and is not in its {copy.source}"
             yield Loss(volume.key, f"{volume.name} {where}{held}")

@@ -398,3 +398,11 @@ def test_the_data_of_volumes_without_a_limit_counts_once(free, target):
     backup = evolve(opened(config, volume="nas:backup/ct/100/a")[1], size=302 << 30, at=NOW)
     container = evolve(container, found=fate_of(evolve(container.guest, backup=backup), NOW))
     assert rows(facts(container, lvm=free))[100].target == target
+
+
+def test_a_share_that_the_target_has_not_mounted_does_not_stay_on_the_dead_node():
+    share = Service(role=Role.STORAGE, host="10.0.0.50", path="/mnt/cloud", node="pve3")
+    container = guest(100, "rootfs: nas:a", "mp0: /mnt/cloud/files,mp=/data")
+    row = rows(facts(container, servers=Servers(services=(share,))))[100]
+    [loss] = row.losses
+    assert loss.reason == f"/mnt/cloud/files is on a share of 10.0.0.50: mount that on {row.target} too"
