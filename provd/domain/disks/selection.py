@@ -323,6 +323,11 @@ class DiskSelection:
             one for one in disks if not one.blank and (not self.spared or one.usb or self._is_spared(one))
         ]
 
+    @property
+    def erased_unused(self) -> list[Disk]:
+        """The disks that it erases, without those on which the node may have had volumes."""
+        return [disk for disk in self.erased if not self.with_old_data([disk])]
+
     def _with_obstacles_decided(self, erase_too: Sequence[str], keep: Sequence[str]) -> "DiskSelection":
         undecided = {self.latest.key(one.disk): one.disk for one in self.obstacles}
 

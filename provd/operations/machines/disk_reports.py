@@ -147,8 +147,8 @@ class DiskReports:
 
         def decide(before: DiskSelection) -> DiskSelection:
             after = before.decided(keys, erase_too, keep)
-            # No guest has run on a disk since provd has installed on it.
-            own = [disk for one in attempts for disk in after.latest.find_all(one.erased, one.latest)]
+            # Such a disk had no volumes then, and the system on it has never been in the cluster.
+            own = [disk for one in attempts for disk in after.latest.find_all(one.erased_unused, one.latest)]
             erased = [disk for disk in after.added_to(before) if disk not in own]
             if losses := [
                 *_lost_copies(active.host, vmids, erased),

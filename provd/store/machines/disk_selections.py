@@ -29,14 +29,14 @@ def of_host(db: Db, host_id: HostId) -> DiskSelection | None:
 
 
 def of_failed_installations(db: Db, host_id: HostId) -> list[DiskSelection]:
-    """Those that got their answer file, among the failed attempts directly before the active operation."""
+    """Those that got their answer file since the host was last ready or joining, according to the log."""
     rows = db.execute(
-        """SELECT id, answered_at FROM operations WHERE host_id = ?1 AND outcome IS NOT NULL AND id > (
-               SELECT coalesce(max(id), 0) FROM operations WHERE host_id = ?1
-               AND (outcome = 'done' OR id NOT IN (SELECT operation_id FROM disk_selections)))""",
+        """SELECT DISTINCT operation_id FROM activity WHERE host_id = ?1 AND after = 'installing' AND id > (
+               SELECT coalesce(max(id), 0) FROM activity
+                WHERE host_id = ?1 AND (before IN ('joining', 'ready') OR after IN ('joining', 'ready')))""",
         (host_id,),
     )
-    return [found for row in rows.fetchall() if row["answered_at"] and (found := find(db, row["id"]))]
+    return [found for (operation_id,) in rows.fetchall() if (found := find(db, operation_id))]
 
 
 def is_asking(db: Db, host_id: HostId) -> bool:

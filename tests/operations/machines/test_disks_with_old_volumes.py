@@ -12,7 +12,7 @@ from provd.domain.disks.contents import LVM, Content
 from provd.domain.disks.selection import DiskList, DiskSelection
 from provd.domain.errors import Conflict
 from provd.domain.hosts import HostOptions, Mac
-from provd.domain.lifecycle import State
+from provd.domain.lifecycle import Fact, State
 from provd.domain.machines.hardware import Disk
 from provd.domain.operations import UNEXPLAINED, Kind, Outcome
 from provd.domain.rescue.home import OldVolume, RescuedGuest
@@ -21,7 +21,6 @@ from provd.operations.machines.disk_reports import DiskReports
 from provd.store import hosts, operations
 from provd.store.change_signal import ChangeSignal
 from provd.store.cluster import rescued, sitters
-from provd.store.database import timestamp
 from provd.store.host_changes import Fleet
 from provd.store.machines import disk_selections
 
@@ -73,21 +72,32 @@ async def test_a_data_disk_is_refused_while_a_guest_sits_out(store):
     assert store.read(lambda db: disk_selections.find(db, operation.id)).erased == (system,)
 
 
+INSTALLED = (Fact.SCRIPT_FETCHED, Fact.ANSWER_SENT)
+
+
 @pytest.mark.parametrize(
-    ("outcome", "has_answer", "is_refused"),
-    [("cancelled", True, False), ("failed", True, False), ("cancelled", False, True), ("done", True, True)],
+    ("facts", "contents", "is_refused"),
+    [
+        ((*INSTALLED, Fact.BROKEN_OFF), (), False),
+        ((*INSTALLED, Fact.BROKEN_OFF), SECOND_HAND.contents, True),
+        ((Fact.SCRIPT_FETCHED, Fact.BROKEN_OFF), (), True),
+        ((*INSTALLED, Fact.BROKEN_OFF, Fact.MARKED_READY), (), True),
+        ((*INSTALLED, Fact.PHONED_HOME, Fact.JOIN_STARTED, Fact.BROKEN_OFF), (), True),
+    ],
 )
-async def test_the_disk_of_a_failed_installation_has_no_old_volume(store, outcome, has_answer, is_refused):
+async def test_a_blank_disk_has_no_old_volume_after_a_failed_installation(store, facts, contents, is_refused):
     fleet, first, reports = await question(store, ())
 
     def repeat(change):
-        db, blank = change.db, evolve(SECOND_HAND, contents=())
-        selection = DiskSelection(names=(blank.serial,)).after_list(DiskList((DATA, blank), "first boot"))
+        db, disk = change.db, evolve(SECOND_HAND, contents=contents)
+        selection = DiskSelection(names=(disk.serial,)).after_list(DiskList((DATA, disk), "first boot"))
         asking = disk_selections.find(db, first.id)
         disk_selections.put(db, first.id, selection)
-        db.execute("UPDATE operations SET answered_at = ?", (timestamp(change.at) if has_answer else None,))
-        operations.close(db, first.id, Outcome(outcome), UNEXPLAINED, change.at)
+        for fact in facts:
+            change.fact(first.host_id, fact, "by a test")
+        operations.close(db, first.id, Outcome.FAILED, UNEXPLAINED, change.at)
         second = operations.open_(db, hosts.get(db, first.host_id), Kind.REBUILD, "a test", change.at)
+        change.offer_installer(first.host_id, change.at + timedelta(hours=1), "by a test")
         disk_selections.put(db, second.id, asking)
         return second
 
