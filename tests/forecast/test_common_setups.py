@@ -310,3 +310,11 @@ async def test_an_export_in_the_fstab_of_another_node_survives_on_its_data_disk(
     scenarios = (await site.look()).scenarios
     assert [one.guests[0].volumes[1].origin for one in scenarios] == ["data_disk", "nothing"]
     assert site.survey.servers.services[0].source == "10.0.0.3:/mnt/data/cloud"
+
+
+@pytest.mark.parametrize(
+    "source", ["curlftpfs#ftp://me:secret@nas/", "//me:secret@nas/films", "me:secret@nas:/films"]
+)
+def test_no_password_of_a_mount_is_recorded(source):
+    [share] = uses.of_node("pve1", "", [(source, "/srv")])
+    assert "secret" not in repr(share)

@@ -12,7 +12,8 @@ from provd.system import own_machine
 
 FILE_SERVER = re.compile(r"//(?P<smb>[^/]+)/(?P<share>[^/]+).*|(?P<nfs>[^/]+):(?P<export>/.*)")
 """The source of a mount."""
-_USER = re.compile(r"^[^/]*@|(?<=^//)[^/]*@")
+_SECRET = re.compile(r".*://.*|^[^/]*@|(?<=^//)[^/]*@")
+"""The user in the source of a mount, or a whole URL. Both can include a password."""
 
 _SETTINGS = {
     Role.GATEWAY: re.compile(r"(?m)^[ \t]*(?:gateway|default via)[ \t]+([0-9a-fA-F.:]+)(?!\w)"),
@@ -59,7 +60,7 @@ def server_of(source: str) -> str:
 def _of_mounts(mounts: Iterable[tuple[str, str]], storages: Collection[Storage]) -> Iterator[Service]:
     managed = {one.path or f"/mnt/pve/{one.id}" for one in storages if one.server}
     shares = [
-        Service(role=Role.STORAGE, host=host, path=target.rstrip("/"), source=_USER.sub("", source))
+        Service(role=Role.STORAGE, host=host, path=target.rstrip("/"), source=_SECRET.sub("", source))
         for source, target in mounts
         if (host := server_of(source)) and target.rstrip("/") not in managed
     ]

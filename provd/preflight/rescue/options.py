@@ -9,6 +9,7 @@ from provd.cluster.guest_restore.sizes import planned_space
 from provd.cluster.guest_restore.slots import is_cloud_init
 from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.status.guest_config import Volume
+from provd.cluster.storage.location import LOOPBACK
 from provd.domain.cluster.fates import Backup, MissingRoom, Place
 from provd.domain.cluster.migration import NewVolume
 from provd.domain.cluster.storage_content import takes_disks_of
@@ -104,7 +105,13 @@ def _option(
 
 
 def _lost_data(facts: RescueFacts, one: Stranded, copy: Copy, node: str) -> Iterator[Loss]:
-    shares = [service for service in facts.servers.services if service.node == facts.node.lower()]
+    member = None if isinstance(facts.cluster, str) else facts.cluster.node(facts.node)
+    own_addresses = LOOPBACK | (member.addresses if member else frozenset())
+    shares = [
+        service
+        for service in facts.servers.services
+        if service.node == facts.node.lower() and not service.is_machine(facts.node, own_addresses)
+    ]
     for volume in one.guest.volumes:
         share = next((share for share in shares if share.has_path(volume.name)), None)
         if volume.key in copy.lacks and share is not None:

@@ -400,9 +400,11 @@ def test_the_data_of_volumes_without_a_limit_counts_once(free, target):
     assert rows(facts(container, lvm=free))[100].target == target
 
 
-def test_a_share_that_the_target_has_not_mounted_does_not_stay_on_the_dead_node():
-    share = Service(role=Role.STORAGE, host="10.0.0.50", path="/mnt/cloud", node="pve3")
+@pytest.mark.parametrize(("host", "stays"), [("10.0.0.50", False), ("10.0.0.3", True), ("localhost", True)])
+def test_a_share_only_stays_on_the_dead_node_if_that_has_served_it(host, stays):
+    share = Service(role=Role.STORAGE, host=host, path="/mnt/cloud", node="pve3")
     container = guest(100, "rootfs: nas:a", "mp0: /mnt/cloud/files,mp=/data")
     row = rows(facts(container, servers=Servers(services=(share,))))[100]
     [loss] = row.losses
-    assert loss.reason == f"/mnt/cloud/files is on a share of 10.0.0.50: mount that on {row.target} too"
+    expected = "stays on pve3" if stays else f"is on a share of {host}: mount that on {row.target} too"
+    assert loss.reason == f"/mnt/cloud/files {expected}"
