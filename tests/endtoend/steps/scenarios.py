@@ -13,6 +13,7 @@ from deploy.lab.machine import data_disks, packages
 from deploy.lab.machine.hardware import gpu_node
 from deploy.lab.machine.machine import Phase
 from deploy.lab.machine.root_directory import write_file
+from deploy.lab.runtime import true_time
 from endtoend.updates.small_clusters import SHUT_DOWN, with_gpu
 from provd.domain.operations import Kind
 from provd.domain.rescue.home import RescuedGuest
@@ -504,6 +505,7 @@ class Decommission(Scenario):
         query = "SELECT operation_id, name FROM steps WHERE started_at IS NOT NULL AND outcome IS NULL"
         for operation, step in self.world.rows(query):
             path = f"/api/operations/{operation}"
+            self.migrate_if_asked(operation)
             if step == "boot_live" and self.machine.phase is Phase.OFF:
                 self.world.power_on(self.machine)
             if step == "confirm_disks" and (await self.host())["attention"] == "disks":
@@ -511,6 +513,13 @@ class Decommission(Scenario):
                     disk["key"] for disk in (await self.world.call("GET", f"{path}/certificate"))["disks"]
                 ]
                 await self.world.client.post(f"{path}/disks", json={"hostname": NAME, "disks": disks})
+
+    def migrate_if_asked(self, operation):
+        """After a failed attempt, HA can bring its service back when the next one has begun."""
+        query = f"SELECT 1 FROM activity WHERE operation_id = {operation} AND message LIKE '%Migrate them%'"
+        if self.world.rows(query) and self.world.cluster.read().guests[0].node == NAME:
+            with self.world.cluster.edit() as state:
+                ha.move_guest(state, 100, "pve1", migrated_at=true_time())
 
     async def recover(self):
         last = "SELECT outcome FROM operations ORDER BY id DESC LIMIT 1"
