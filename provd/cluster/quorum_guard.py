@@ -6,8 +6,9 @@ only that node is missing. It starts before the change and runs detached, becaus
 connection. Corosync raises the expected votes again when the node arrives, and refuses to lower them while
 it votes (votequorum.c).
 
-A node with most of the votes keeps its own quorum if it connects and is then cut off. So the script ends once
-corosync's Ring ID shows that such a node has connected, however briefly. Until then, its /etc/pve is empty.
+A node with most of the votes keeps its own quorum if it is cut off. That is why a node joins with one vote.
+If it leaves with more, the script only covers its stop: it ends once corosync's Ring ID shows that the node
+has connected again, however briefly.
 """
 
 from importlib.resources import files
@@ -24,9 +25,6 @@ STABLE_SECONDS = 120
 
 JOIN_SECONDS = 3600
 """The same for a join, whose undo takes the vote away again. provd ends that guard itself if it can."""
-
-MAJORITY_SECONDS = 30
-"""The same for a node that has most of the votes. If it leaves, it runs no guest, and is about to stop."""
 
 _GUARD = files(__package__).joinpath("quorum_guard.sh").read_text()
 _PID_FILE = '"${PROVD_ROOT:-}/run/provd-quorum-guard/pid"'
@@ -50,8 +48,7 @@ def guard_command(
     hostname: str, *, member_votes: int, votes: int, stable_seconds: int = STABLE_SECONDS
 ) -> str:
     """Start the guard on the node that stays."""
-    stable = stable_seconds if votes <= member_votes else MAJORITY_SECONDS
-    return shell(_START, _GUARD, hostname, str(member_votes), str(member_votes + votes), str(stable))
+    return shell(_START, _GUARD, hostname, str(member_votes), str(member_votes + votes), str(stable_seconds))
 
 
 def release_command() -> str:

@@ -7,11 +7,13 @@ conf="${PROVD_ROOT:-}/etc/corosync/corosync.conf"
 pause=3 seconds_left=86400 seconds_to_be_listed=300 seconds_online=0
 
 has() { echo "$status" | grep -q "^$1: *$2 *$"; }
+has_majority() { [ "$all_votes" -gt $((2 * own_votes)) ]; }
 ring_id() { echo "$status" | sed -n 's/^Ring ID: *//p'; }
 
 # Whether the node has not connected since it was first seen missing.
 stays_away() { [ "${ring_without_it=$(ring_id)}" = "$(ring_id)" ]; }
 
+! has_majority || stable_seconds=30 # Such a node runs no guest, and is about to stop.
 has "Total votes" "$all_votes" || ring_without_it="$(ring_id)"
 while sleep "$pause" && read -r pid <"$pid_file" && [ "$pid" = $$ ]; do
     [ $((seconds_left -= pause)) -gt 0 ] || break
@@ -27,7 +29,7 @@ while sleep "$pause" && read -r pid <"$pid_file" && [ "$pid" = $$ ]; do
         [ $((seconds_online += pause)) -lt "$stable_seconds" ] || break
     elif has Quorate No && has "Expected votes" "$all_votes"; then
         seconds_online=0
-        [ "$all_votes" -le $((2 * own_votes)) ] || stays_away || break
+        ! has_majority || stays_away || break
         pvecm expected "$own_votes"
     fi
 done

@@ -5,6 +5,7 @@ from attrs import evolve
 
 from contract.scratch import until
 from provd.absence.replies import parse_votes, votes_command
+from provd.cluster.join.commands import change_votes_command
 from provd.cluster.leave.commands import expected_command, stop_corosync_command
 from provd.cluster.replace.corosync_key import reload_command
 from provd.cluster.replace.heartbeat import read_heartbeat_age
@@ -87,3 +88,15 @@ async def test_raised_votes_do_not_show_in_the_api_and_end_with_a_reload(pve, sc
     assert (await survey(pve.api)).cluster == before
     await two.output(RESET_VOTES)
     await until_spare(pve, 1)
+
+
+async def test_a_node_gets_more_votes_only_if_it_still_has_the_old_ones(pve, scratch):
+    (one, two, _), before = pve.nodes, (await survey(pve.api)).cluster
+    scratch.afterwards(until_spare, pve, 1)
+    scratch.afterwards(one.output, change_votes_command(two.name, old=3, new=1))
+    for new in (3, 5):
+        assert (await two.output(change_votes_command(two.name, old=1, new=new))).strip() == "3"
+    await until_spare(pve, 2)
+    assert (await survey(pve.api)).cluster.version == before.version + 1
+    refused = await one.run(change_votes_command("no-such-node", old=1, new=2))
+    assert (refused.exit_status != 0, "does not list no-such-node" in refused.stderr) == (True, True)

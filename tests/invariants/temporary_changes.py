@@ -62,6 +62,7 @@ def _settings(state):
     yield ("HA's fencing", "arm_ha"), not state.ha_disarmed
     for node in state.nodes:
         yield (f"HA's use of {node}", "end_maintenance"), node not in state.ha_maintenance
+        yield (f"the number of votes of {node}", "restore_votes"), state.nodes[node].votes
         yield (f"Ceph's rebalancing for {node}", "end_noout"), node not in state.ceph_noout
     for service in state.ha_resources:
         pattern = rf"{service.sid}\b|guest task {service.sid.partition(':')[2]}\b"

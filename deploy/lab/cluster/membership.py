@@ -124,6 +124,11 @@ def delete_node(state: ClusterState, name: str) -> ClusterNode:
     return removed
 
 
+def set_votes(state: ClusterState, name: str, votes: int) -> None:
+    state.nodes[name].votes = votes
+    _reconfigured(state)
+
+
 def corosync_conf(state: ClusterState) -> str:
     """The text of /etc/pve/corosync.conf."""
     nodes = "".join(

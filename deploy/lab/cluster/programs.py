@@ -78,6 +78,8 @@ def _reload_key(machine: Machine) -> None:
 def perl(machine: Machine, words: list[str]) -> int:
     if "-MPVE::QemuServer" in words:
         return backups.single_disks_script(machine, words)
+    if "-MPVE::Corosync" in words:
+        return pvecm.change_votes_script(machine, words)
     if "-MPVE::Storage" in words:
         return volumes.rename_script(machine, words)
     return (ticket_script if "-MPVE::AccessControl" in words else guests.perl)(machine, words)

@@ -20,9 +20,17 @@ from deploy.lab.cluster.membership import (
     check_ready,
     find_node,
     lock_failure,
+    set_votes,
 )
 from deploy.lab.cluster.options import Call, Usage, parse
-from deploy.lab.cluster.services import create_cluster, kill_node, meet_members, remove_node, stop_corosync
+from deploy.lab.cluster.services import (
+    cluster_of,
+    create_cluster,
+    kill_node,
+    meet_members,
+    remove_node,
+    stop_corosync,
+)
 from deploy.lab.cluster.status import Partition, cluster_information, membership, quorum_information
 from deploy.lab.runtime import sleep, true_time
 
@@ -156,6 +164,23 @@ def delnode(machine: Machine, cluster: Cluster, call: Call) -> int:
         remove_node(cluster, name)
     except Refused as refusal:
         return _die(str(refusal), DIED)
+    return 0
+
+
+def change_votes_script(machine: Machine, words: list[str]) -> int:
+    """provd's edit of corosync.conf with `PVE::Corosync`."""
+    cluster, (name, old, new) = cluster_of(machine), words[-3:]
+    try:
+        check_ready(cluster.read(), true_time())
+        _wait_for_lock(cluster)
+    except Refused as refusal:
+        return _die(str(refusal), DIED)
+    with cluster.edit() as state:
+        if name not in state.nodes:
+            return _die(f"cfs-lock 'file-corosync_conf' error: corosync.conf does not list {name}", DIED)
+        if state.nodes[name].votes == int(old):
+            set_votes(state, name, int(new))
+        print(state.nodes[name].votes)
     return 0
 
 

@@ -9,6 +9,7 @@ run inside a directory; on a real host it is empty.
 
 from base64 import b64encode
 from collections.abc import Iterable, Mapping
+from importlib import resources
 from shlex import quote
 
 from provd.cluster.api.member import CorosyncFiles
@@ -127,6 +128,8 @@ awk -v end=" root@$1" -v own="$own" \\
     && [ -s "$keys.provd-new" ] && mv -f "$keys.provd-new" "$keys"
 """
 
+_CHANGE_VOTES = resources.files(__package__).joinpath("votes.sh").read_text()
+
 
 def addnode_command(hostname: str, options: Mapping[str, str]) -> str:
     """On a member: list the host in the cluster. Prints corosync.conf and the key in base64."""
@@ -166,6 +169,11 @@ def undo_command() -> str:
 def finish_command(hostname: str) -> str:
     """On the new member: make the join final, and remove the key of the host's former installation."""
     return shell(_FINISH, hostname)
+
+
+def change_votes_command(hostname: str, *, old: int, new: int) -> str:
+    """On a member: change the votes of a node that still has the `old` ones, and print its votes."""
+    return shell(_CHANGE_VOTES, hostname, str(old), str(new))
 
 
 def _directory(operation_id: OperationId) -> str:

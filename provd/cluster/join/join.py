@@ -72,7 +72,7 @@ class ClusterJoin:
             cluster = await self._admin.cluster(context.password, avoid=context.operation.hostname)
             off = await self._may_be_off(context)
             return obstacle(
-                cluster, context.operation.hostname, changing, off, votes=context.membership.votes
+                cluster, context.operation.hostname, changing, off, votes=context.membership.votes_to_join
             )
 
         def begin(change: Change) -> None:
@@ -139,7 +139,7 @@ class ClusterJoin:
             # provd was killed after it had added the host to a cluster of one.
             await remove_node(context, self._admin)
             cluster = await self._admin.cluster(context.password, avoid=hostname)
-        if reason := obstacle(cluster, hostname, (), votes=context.membership.votes):
+        if reason := obstacle(cluster, hostname, (), votes=context.membership.votes_to_join):
             raise ClusterFailed(reason)
         names = await resolve_names(self._admin, cluster, hostname, context.password)
         links = fit_links(cluster, hostname, addresses, names)
@@ -155,9 +155,9 @@ class ClusterJoin:
             nodeid = options.nodeid or context.membership.nodeid
             if nodeid is not None and nodeid not in {node.nodeid for node in cluster.nodes}:
                 request["nodeid"] = str(nodeid)
-            request["votes"] = str(context.membership.votes)
+            request["votes"] = str(context.membership.votes_to_join)
         await add_names(session, names)
-        votes = entry.votes if entry else context.membership.votes
+        votes = entry.votes if entry else context.membership.votes_to_join
         await guard_quorum(context, self._admin, cluster, votes, is_joining=True)
         if not was_added(context):
             chosen = ", ".join(f"{address} on link {number}" for number, address in links.items())

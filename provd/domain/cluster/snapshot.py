@@ -53,6 +53,15 @@ class Membership:
     keep_entry: bool = False
     """The entry stays while the node is away."""
 
+    @property
+    def votes_to_join(self) -> int:
+        """The votes of the entry until the node has joined: one, unless the entry stays.
+
+        A node with most of the votes would have quorum alone, so nothing could safely give the others their
+        quorum back if its join broke off.
+        """
+        return self.votes if self.keep_entry else min(self.votes, 1)
+
 
 @frozen(kw_only=True)
 class NodeFacts:

@@ -36,6 +36,7 @@ from provd.operations.steps import (
     snapshot,
     temporary_key,
     versions,
+    weighted_votes,
 )
 from provd.operations.steps.context import Context, Services
 from provd.operations.steps.servers import order
@@ -75,6 +76,7 @@ BEFORE_JOIN = (
 AFTER_JOIN = (
     restore.SDN,
     join.FINISH_JOIN,
+    weighted_votes.RESTORE_VOTES,
     qdevice.CONNECT_QDEVICE,
     ceph.START_CEPH,
     restore.SERVICES,

@@ -24,6 +24,7 @@ from provd.operations.steps import (
     restore,
     set_up,
     versions,
+    weighted_votes,
 )
 from provd.operations.steps.context import Services
 from provd.operations.steps.farewell import move
@@ -44,6 +45,7 @@ _STEPS = (
     restore.FILES,
     restore.NETWORK,
     restore.SDN,
+    weighted_votes.RESTORE_VOTES,
     qdevice.CONNECT_QDEVICE,
     *SET_UP,
     versions.MATCH_VERSIONS,

@@ -11,6 +11,7 @@ from provd.operations.steps import autostart, backups, boot, dead_member, join, 
 from provd.operations.steps.context import Services
 from provd.operations.steps.servers import order
 from provd.operations.steps.step import Situation, Step
+from provd.operations.steps.weighted_votes import own_votes
 from provd.store.cluster import departures, replacements, safeguards, snapshots
 from provd.store.host_changes import Change
 
@@ -28,6 +29,7 @@ def _start(
     replacements.put(db, operation.id, replacement)
     departures.put(db, operation.id, Departure.of(member, options))
     safeguards.put(db, operation.id, options.safeguards)
+    votes = own_votes(db, host.id, member.votes)
     if replacement.snapshot_id is not None:
         own = snapshots.copy(db, replacement.snapshot_id, operation.id)
     else:
@@ -35,7 +37,7 @@ def _start(
     snapshots.pin(db, host.id, own)
     pinned = snapshots.pinned(db, host.id)
     assert pinned is not None
-    entry = Membership(nodeid=member.nodeid or None, votes=member.votes, links=dict(member.links))
+    entry = Membership(nodeid=member.nodeid or None, votes=votes, links=dict(member.links))
     facts = evolve(pinned.facts, membership=entry, restore=options.restore, revival=replacement.revival)
     snapshots.set_facts(db, own, facts)
 

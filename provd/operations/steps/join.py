@@ -26,6 +26,7 @@ from provd.operations.steps.last_node import LastNode
 from provd.operations.steps.qdevice import plan_connection
 from provd.operations.steps.replication import keep_old_disks
 from provd.operations.steps.step import Step, Undo
+from provd.operations.steps.weighted_votes import RESTORE_VOTES, owe_votes
 from provd.store import activity, leftovers
 from provd.store.cluster import moves, replacements
 from provd.store.database import now
@@ -90,6 +91,8 @@ async def _join(context: Context) -> None:
     context = await context.with_password()
     joiner = _joiner(context)
     await joiner.acquire_lock(context)  # It has the lock, unless an earlier release began this join.
+    if isinstance(joiner, ClusterJoin):
+        await owe_votes(context)
     with join_deadline(context):
         await joiner.run(context, context.ssh, await _links(context))
     await owe_start(context)
@@ -162,6 +165,8 @@ async def _undo(context: Context) -> str:
         # Only the host can show that an old record of a half-done join is still true.
         may_have_joined = bool(left) and context.was_paused
         left.append(await context.services.join.remove_entry(context, may_have_joined=may_have_joined))
+        if not left[-1]:
+            await context.resolve(RESTORE_VOTES.name)
     return ". ".join(filter(None, left))
 
 

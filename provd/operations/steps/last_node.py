@@ -229,6 +229,7 @@ async def _remove_former_provds(context: Context, session: Session) -> None:
 
 OF_THE_OLD_CLUSTER = (
     *("renew_key", "remove_dead", "revoke_keys", "share_key", "forget_ceph", "start_ceph", "wait_for_ceph"),
-    *("connect_qdevice", "end_maintenance", leftovers.RETURN_GUESTS, leftovers.RESUME_REPLICATION),
+    *("restore_votes", "connect_qdevice", "end_maintenance"),
+    *(leftovers.RETURN_GUESTS, leftovers.RESUME_REPLICATION),
 )
 """The names of the steps that need other members."""

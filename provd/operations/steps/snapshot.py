@@ -13,6 +13,7 @@ from provd.domain.operations import Operation, OperationOptions
 from provd.operations.steps.ceph import START_CEPH, STOP_CEPH
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
+from provd.operations.steps.weighted_votes import own_votes
 from provd.profile.restore.save import READ_SECONDS
 from provd.profile.restore.settings import Settings
 from provd.store.cluster import snapshots
@@ -27,7 +28,10 @@ def begin_snapshot(change: Change, host: Host, operation: Operation, options: Op
     member, db = options.member, change.db
     assert member is not None
     entry = Membership(
-        nodeid=member.nodeid, votes=member.votes, links=dict(member.links), keep_entry=options.keep_entry
+        nodeid=member.nodeid,
+        votes=own_votes(db, host.id, member.votes),
+        links=dict(member.links),
+        keep_entry=options.keep_entry,
     )
     new = snapshots.add(
         db, host.id, operation.id, NodeFacts(restore=options.restore, membership=entry), change.at

@@ -3,6 +3,7 @@
 from provd.absence.quorum import after_others, in_maintenance, regain_quorum
 from provd.domain.checks import Check, impossible, ok, warning
 from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer
+from provd.domain.cluster.snapshot import Membership
 from provd.preflight.facts import Facts, listed
 
 
@@ -12,7 +13,7 @@ def joining(facts: Facts) -> Check | None:
     if cluster is None or rest is None or not rest.nodes:
         return None
     name, offline = facts.name, listed(rest.offline)
-    new_votes = member.votes if member is not None else 1
+    new_votes = Membership(votes=member.votes if member else 1, keep_entry=facts.keep_entry).votes_to_join
     expected = rest.expected_votes + new_votes
     present = rest.votes_without(facts.others_away | facts.others_off)
     votes = f"{present} of {expected} votes present while it joins, {expected // 2 + 1} needed"

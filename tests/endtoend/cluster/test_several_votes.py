@@ -1,0 +1,58 @@
+"""Rebuilds of a node that has most of the votes of a cluster of two."""
+
+from contextlib import asynccontextmanager
+
+import pytest
+import trio
+
+from deploy.lab.cluster.history import WATCHDOG_SECONDS
+from deploy.lab.cluster.membership import set_votes
+from endtoend.cluster.test_members import cluster_with
+from provd.domain.activity import Event
+
+pytestmark = pytest.mark.simulated
+
+
+@asynccontextmanager
+async def joining(directory):
+    async with cluster_with(directory, 2, members=1) as (world, [machine], [host]):
+        with world.cluster.edit() as state:
+            set_votes(state, "pve2", 2)
+        operation = await world.rebuild(host)
+        await world.reported(operation, Event.JOIN_STARTED)
+        yield world, machine, host, operation
+
+
+def votes(world):
+    return {name: node.votes for name, node in world.cluster.read().nodes.items()}
+
+
+async def test_the_other_node_keeps_its_quorum_if_it_connects_and_drops_out_while_provd_is_dead(tmp_path):
+    async with joining(tmp_path) as (world, machine, _, operation):
+        await world.kill()
+        with trio.fail_after(WATCHDOG_SECONDS):
+            while not world.member_states()["pve2"]:
+                await trio.sleep(1)
+        await world.power_off(machine)
+        await trio.sleep(WATCHDOG_SECONDS)
+        assert (world.cluster.read().quorate, world.member_states()["pve2"]) == (True, False)
+        await world.start()
+        await world.call("POST", f"/api/operations/{operation['id']}/cancel")
+        assert votes(world) == {"pve1": 1}
+        assert world.rows("SELECT step FROM leftovers WHERE step = 'restore_votes'") == []
+
+
+@pytest.mark.parametrize("next_operation", ["repair", "rebuild"])
+async def test_votes_that_did_not_come_back_are_listed_and_come_with_the_next_operation(
+    tmp_path, next_operation
+):
+    async with joining(tmp_path) as (world, _, host, operation):
+        world.set_faults(lock_busy=True)
+        await world.until_over(operation)
+        assert votes(world) == {"pve1": 1, "pve2": 1}
+        [(listed,)] = world.rows("SELECT message FROM leftovers")
+        assert listed == "It has 1 vote in the cluster instead of 2."
+        world.set_faults(lock_busy=False)
+        started = await world.call("POST", f"/api/hosts/{host['id']}/{next_operation}", {}, expect=202)
+        assert (await world.until_over(started))["outcome"] == "done", await world.messages(started)
+        assert (votes(world), world.rows("SELECT step FROM leftovers")) == ({"pve1": 1, "pve2": 2}, [])
