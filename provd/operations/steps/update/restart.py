@@ -9,6 +9,7 @@ from provd.absence.quorum import NO_QUORUM
 from provd.domain.activity import Event, Level
 from provd.domain.checks import Check
 from provd.domain.cluster.updates import Updates
+from provd.domain.errors import ClusterFailed
 from provd.domain.operations import Guests, Outcome
 from provd.operations.steps import absence, ceph, guests, replication
 from provd.operations.steps.context import Context
@@ -69,12 +70,10 @@ async def _decide(context: Context, *, anyway: bool = False) -> str:
     checks = await _checks(context, found)
     if blocked := [one for one in checks if one.blocks]:
         reasons = " ".join(f"{one.message} {one.advice}".strip() for one in blocked)
-        done = (
-            f"provd does not restart {node}"
-            if anyway
-            else f"the updates are installed, but {node} cannot restart"
-        )
-        raise context.incomplete(Event.UPDATE_NOTE, f"{done}. {reasons}")
+        if anyway:
+            raise ClusterFailed(f"provd does not restart {node}. {reasons}")
+        message = f"the updates are installed, but {node} cannot restart. {reasons}"
+        raise context.incomplete(Event.UPDATE_NOTE, message)
     if context.update_progress.unpin_kernel:
         found = found.unpinned
     await context.fleet.change(
