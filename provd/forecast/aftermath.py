@@ -5,7 +5,7 @@ from datetime import datetime
 from pathlib import PurePosixPath
 from typing import Self
 
-from attrs import asdict, evolve, frozen
+from attrs import evolve, fields, frozen
 
 from provd.cluster.replace.backups import ListedBackup
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest, read_replicas
@@ -61,7 +61,8 @@ class Aftermath(FateReader):
             outage=death.outage(() if way is Way.BY_HAND else death.stricken.keys() - back),
             is_rescue=way is Way.RESCUE,
         )
-        return cls(**asdict(assumed, recurse=False), death=death, failure=failure, way=way, known=known)
+        inherited = {field.alias: getattr(assumed, field.name) for field in fields(FateReader)}
+        return cls(**inherited, death=death, failure=failure, way=way, known=known)
 
     @property
     def layout(self) -> ClusterLayout:

@@ -101,8 +101,9 @@ class Death:
         return self.takes_qdevice and self.survey.cluster is not None and self.survey.cluster.qdevice_online
 
     def outage(self, down: Collection[int]) -> AssumedOutage:
-        servers = self.today.servers
-        return AssumedOutage(servers, {one.vmid for one in servers.all if one.vmid in down})
+        today = self.today
+        stopped = {server.vmid for server in today.servers.all if server.vmid in down}
+        return AssumedOutage(today.servers, stopped, today.layout)
 
     def is_server_of(self, place: str, node: str) -> bool:
         """Whether the node itself serves a storage, a volume, or a path of `node`."""
@@ -116,5 +117,4 @@ class Death:
     def _loses(self, guest: StoredGuest, disk: Volume, outage: AssumedOutage) -> bool:
         """A share that is mounted already needs no name server."""
         missing = (one for one in outage.missing(disk.name, guest.node) if one.role is not Role.NAME_SERVER)
-        location = self.today.locate(disk.name, guest.node)
-        return location.is_exported_by(self.node) or location.is_passed_on_from(outage.down) or any(missing)
+        return self.is_server_of(disk.name, guest.node) or any(missing)

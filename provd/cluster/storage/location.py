@@ -21,7 +21,7 @@ from provd.domain.disks.recognition import is_called
 MOST_HOPS = 3
 """A node can pass on the share of another server. After so many nodes, provd assumes a loop."""
 
-LOOPBACK = frozenset({"localhost", "127.0.0.1", "::1"})
+_LOOPBACK = frozenset({"localhost", "127.0.0.1", "::1"})
 _IN_MEMORY = ("tmpfs", "ramfs")
 
 
@@ -50,10 +50,6 @@ class Location:
 
     def is_exported_by(self, node: str) -> bool:
         return node.lower() in self.exported_by
-
-    def is_passed_on_from(self, guests: Collection[int]) -> bool:
-        """Whether a node is its file server, and only passes on what these guests serve."""
-        return bool(self.exported_by and self.guests) and all(vmid in guests for vmid in self.guests)
 
     def needs(self, node: str) -> bool:
         """Whether it is out of reach while this node is off."""
@@ -90,12 +86,12 @@ def locate_service(
     """Return where an export of a machine on the network is, as this node sees that machine."""
     service, guests = layout.identify(service)
     nodes = (name for name, other in layout.nodes.items() if service.is_machine(name, other.addresses))
-    if server := node.lower() if service.names & LOOPBACK else next(nodes, ""):
+    if server := node.lower() if service.names & _LOOPBACK else next(nodes, ""):
         found = locate_path(export, server, layout, hops + 1)
         return evolve(
             found, exported_by=found.exported_by | {server}, guests=found.guests or guests, share=""
         )
-    is_known = service.macs or guests or service.names & LOOPBACK
+    is_known = service.macs or guests or service.names & _LOOPBACK
     return Location(guests=guests, unknown_server="" if is_known else service.host)
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from functools import cached_property
 
-from attrs import Factory, frozen
+from attrs import Factory, evolve, frozen
 
 from provd.cluster.replace import backups
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
@@ -28,14 +28,18 @@ class Inquiry:
     """What is known about the old system of `node`. It only counts while that is offline."""
     storages: Mapping[str, StorageDefinition]
     vmids: tuple[int, ...]
-    outage: Outage
+    _outage: Outage
     is_rescue: bool = False
     """The guests may come up on any member that runs."""
     opened: dict[backups.ListedBackup, backups.BackupContent] = Factory(dict)
 
     @property
     def servers(self) -> Servers:
-        return self.outage.servers
+        return self._outage.servers
+
+    @cached_property
+    def outage(self) -> Outage:
+        return evolve(self._outage, layout=self.layout)
 
     @cached_property
     def layout(self) -> ClusterLayout:
@@ -52,9 +56,7 @@ class Inquiry:
 
     def has_died(self, place: str, node: str) -> bool:
         """Whether the server of a storage, a volume or a path is known not to answer."""
-        if self.is_served_by_dead(place, node) or self.outage.why_dead(place, node):
-            return True
-        return self.locate(place, node).is_passed_on_from(self.outage.down)
+        return self.is_served_by_dead(place, node) or bool(self.outage.why_dead(place, node))
 
     async def backups_on(
         self, storage: str, nodes: Sequence[str], guest: StoredGuest

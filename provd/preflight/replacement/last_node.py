@@ -215,8 +215,8 @@ def saved_fates(
     storages = files.storages
     own = [one for one in files.guests if one.node.lower() == node.lower()]
     servers = known_servers(record, own, storages.values(), node, dead.settings)
-    outage = Outage(servers, {one.vmid for one in own})
     layout = dead.in_cluster(node, storages, servers)
+    outage = Outage(servers, {one.vmid for one in own}, layout)
 
     def place_of(volume: str) -> Place:
         return dead.place_of(locate(volume, node, layout), node)

@@ -3,14 +3,16 @@
 from collections.abc import Collection, Iterable, Sequence
 from typing import Self
 
-from attrs import evolve, frozen
+from attrs import Factory, evolve, frozen
 
 from provd.cluster.replace import remains
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
 from provd.cluster.servers import uses
+from provd.cluster.storage.layout import ClusterLayout
+from provd.cluster.storage.location import locate
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.fates import GuestRemains, Place
-from provd.domain.cluster.servers import Proof, Server, Servers
+from provd.domain.cluster.servers import HOLD_DATA, Proof, Server, Servers
 from provd.preflight.replacement.witnesses import ClusterView, Witnesses, each
 from provd.preflight.services import of_settings
 from provd.profile.restore.settings import Settings
@@ -41,6 +43,8 @@ class Outage:
     servers: Servers
     down: Collection[int] = ()
     """The servers that are known not to run."""
+    layout: ClusterLayout = Factory(ClusterLayout)
+    """It shows which shares a node only passes on."""
 
     @classmethod
     async def read(
@@ -86,6 +90,12 @@ class Outage:
         return tuple(one for one in dict.fromkeys(found) if one.vmid in self.down)
 
     def serving(self, place: str, node: str) -> tuple[Server, ...]:
+        """Return the guests that serve a storage, a volume or a path, also through another node."""
         if place.startswith("/"):
-            return self.servers.of_path(place, node)
-        return self.servers.of_storage(place.partition(":")[0], node)
+            direct = self.servers.of_path(place, node)
+        else:
+            direct = self.servers.of_storage(place.partition(":")[0], node)
+        if direct or not (location := locate(place, node, self.layout)).exported_by:
+            return direct
+        roles = (server for vmid in location.guests for server in self.servers.of_guest(vmid))
+        return tuple(server for server in roles if server.role in HOLD_DATA)

@@ -2,17 +2,21 @@
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
+from functools import cached_property
 
 from attrs import field, frozen
 
 from provd.cluster.replace.backups import ListedBackup
 from provd.cluster.replace.offers import Offers
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
+from provd.cluster.storage.layout import ClusterLayout
+from provd.cluster.storage.location import locate_path
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.fates import GuestFate, GuestRemains
 from provd.domain.cluster.guest_tasks import GuestTask
 from provd.domain.cluster.servers import Servers
 from provd.preflight.replacement.old_machine import SignsOfLife
+from provd.preflight.replacement.places import DeadNode
 
 
 @frozen(kw_only=True)
@@ -61,6 +65,18 @@ class RescueFacts:
     @property
     def survivors(self) -> list[str]:
         return [] if isinstance(self.cluster, str) else [one.name for one in self.cluster.nodes if one.online]
+
+    def server_of_share(self, path: str) -> str:
+        """Return the machine from which the dead node has mounted this path. Empty: none that survives it."""
+        location = locate_path(path, self.node, self._layout)
+        if not location.share or location.is_exported_by(self.node):
+            return ""
+        return self._layout.of(self.node).mounts[location.share].server
+
+    @cached_property
+    def _layout(self) -> ClusterLayout:
+        members = () if isinstance(self.cluster, str) else self.cluster.nodes
+        return DeadNode().in_cluster("", self.storages, self.servers, members)
 
     def is_configured(self, node: str, storage: str) -> bool:
         found = self.storages.get(storage)

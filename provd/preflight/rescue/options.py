@@ -9,7 +9,6 @@ from provd.cluster.guest_restore.sizes import planned_space
 from provd.cluster.guest_restore.slots import is_cloud_init
 from provd.cluster.replace.remains import StoredGuest
 from provd.cluster.status.guest_config import Volume
-from provd.cluster.storage.location import LOOPBACK
 from provd.domain.cluster.fates import Backup, MissingRoom, Place
 from provd.domain.cluster.migration import NewVolume
 from provd.domain.cluster.storage_content import takes_disks_of
@@ -105,17 +104,9 @@ def _option(
 
 
 def _lost_data(facts: RescueFacts, one: Stranded, copy: Copy, node: str) -> Iterator[Loss]:
-    member = None if isinstance(facts.cluster, str) else facts.cluster.node(facts.node)
-    own_addresses = LOOPBACK | (member.addresses if member else frozenset())
-    shares = [
-        service
-        for service in facts.servers.services
-        if service.node == facts.node.lower() and not service.is_machine(facts.node, own_addresses)
-    ]
     for volume in one.guest.volumes:
-        share = next((share for share in shares if share.has_path(volume.name)), None)
-        if volume.key in copy.lacks and share is not None:
-            yield Loss(volume.key, f"{volume.name} is on a share of {share.host}: mount that on {node} too")
+        if volume.key in copy.lacks and volume.is_path and (server := facts.server_of_share(volume.name)):
+            yield Loss(volume.key, f"{volume.name} is on a share of {server}: mount that on {node} too")
         elif volume.key in copy.lacks:
             where = "is not on its storage" if volume.place is Place.ABSENT else f"stays on {facts.node}"
             held = "" if copy.source is Source.SHARED else f", and is not in its {copy.source}"
