@@ -235,6 +235,21 @@ async def test_ha_needs_quorum_and_disks_to_restart_provd(lab, size, home, stora
     assert lab.own_guest.last.vmid == PROVD
 
 
+@pytest.mark.parametrize(
+    ("home", "services", "is_named"),
+    [("pve3", [NAS], True), ("pve3", [NAS, PROVD], False), ("pve1", [NAS], False), ("pve3", [], False)],
+)
+async def test_a_replica_that_ha_starts_while_provd_is_down_is_named(lab, home, services, is_named):  # noqa: F811
+    lab.guest(NAS, on="tank")
+    lab.replicate(NAS, 1)
+    lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
+    started = tuple(HaService(sid=f"ct:{vmid}", node="pve3", state="started") for vmid in services)
+    lab.survey = evolve(lab.survey, ha_services=started)
+    lab.own = evolve(lab.own, guest=evolve(OWN, node=home))
+    stops = (await lab.look()).scenarios[0].stops
+    assert [effect.guests for effect in stops if effect.name == "unwatched replica"] == [(NAS,)] * is_named
+
+
 async def test_a_new_daemon_has_neither_copies_nor_targets(parts):  # noqa: F811
     own = await read_own_facts(parts.recovery.copies, Witnesses(Mock()), ["pve1"])
     assert (own.makes_copies, own.copies, own.targets, own.heartbeat) == (False, (), {}, None)

@@ -9,7 +9,7 @@ from provd.forecast.assumption import Death
 from provd.forecast.stops.alarm import of_alarm
 from provd.forecast.stops.downtime import Downtime
 from provd.forecast.stops.hidden import of_hidden_servers
-from provd.forecast.stops.itself import of_provd
+from provd.forecast.stops.itself import of_provd, of_unwatched_replicas
 from provd.forecast.stops.network import of_download, of_network
 from provd.forecast.stops.own_facts import OwnFacts
 from provd.preflight.protection import runs_provd
@@ -22,6 +22,7 @@ def what_else_stops(
     cluster = death.survey.cluster
     assert cluster is not None, "a node is in a cluster"
     restarted = _restarted(death, guests)
+    from_replicas = [vmid for vmid in restarted if guests[vmid].origin is Origin.REPLICA]
     if astray := tuple(one for one in sorted(restarted) if _may_miss_replica(death, guests[one])):
         restarted = restarted.difference(astray)
         names = listed([guests[one].label for one in astray])
@@ -48,6 +49,7 @@ def what_else_stops(
     yield from _of_downloads(death, downtime, guests)
     yield from of_hidden_servers(downtime, guests.values())
     yield from of_provd(own, downtime)
+    yield from of_unwatched_replicas(own, downtime, from_replicas)
     yield from of_alarm(own, downtime)
 
 

@@ -1,6 +1,6 @@
 """Whether provd stops with a node, and from what it comes back."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from functools import partial
 
 from provd.cluster.status.own_guest import NAME_IT
@@ -22,6 +22,21 @@ def of_provd(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
     elif own.doubt:
         message = f"provd cannot tell whether it would stop with a node: {own.doubt}."
         yield Effect(name="own guest", severity=Severity.UNKNOWN, message=message, advice=NAME_IT)
+
+
+def of_unwatched_replicas(own: OwnFacts, downtime: Downtime, replicas: Collection[int]) -> Iterator[Effect]:
+    """Yield that nothing pauses the jobs of the guests whose `replicas` HA starts while provd is down."""
+    if replicas and own.stops_in(downtime):
+        node = downtime.node
+        yield Effect(
+            name="unwatched replica",
+            severity=Severity.NOTE,
+            message=f"HA starts the replica of {downtime.names(replicas)} while provd is down. If {node} "
+            f"returned first, replication would overwrite the newer data on {node}.",
+            advice="Run provd outside the cluster, or in a guest that HA restarts. Until then, "
+            f"recover provd before you start {node} again.",
+            guests=tuple(sorted(replicas)),
+        )
 
 
 def _stopped(own: OwnFacts, downtime: Downtime) -> Effect:
