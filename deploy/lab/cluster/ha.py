@@ -66,7 +66,6 @@ def recover(state: ClusterState, node: str) -> None:
             continue
         move_guest(state, guest.vmid, target)
         fails = any(node_offer.start_problems(state, guest, target))
-        fails |= node_offer.lacks_bind_mount(state, guest, target)
         resource.state, guest.status = ("error", "stopped") if fails else ("started", "running")
 
 

@@ -56,15 +56,13 @@ def start_problems(state: ClusterState, guest: Guest, node: str) -> Iterator[str
     for bridge in re.findall(r"bridge=([^,]+)", ",".join(guest.config.values())):
         if not _file(state, node, f"/sys/class/net/{bridge}"):
             yield f"bridge '{bridge}' does not exist"
+    for key, line in guest.config.items():  # pve-container, LXC.pm
+        source = line.partition(",")[0]
+        if re.fullmatch(r"mp\d+", key) and source.startswith("/") and not _file(state, node, source):
+            yield f"directory '{source}' does not exist"
     total, used = memory(state, node)
     if used + _memory_of(guest) > total:
         yield "cannot set up guest memory 'pc.ram': Cannot allocate memory"
-
-
-def lacks_bind_mount(state: ClusterState, guest: Guest, node: str) -> bool:
-    """A container does not start without the directory of a bind mount (pve-container, LXC.pm)."""
-    sources = (line.partition(",")[0] for key, line in guest.config.items() if re.fullmatch(r"mp\d+", key))
-    return any(path.startswith("/") and not _file(state, node, path) for path in sources)
 
 
 def _memory_of(guest: Guest) -> int:
