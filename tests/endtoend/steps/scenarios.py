@@ -315,8 +315,9 @@ class Guests(Scenario):
         await self.post("guests", {"guests": [{"vmid": 102, "action": "restore", "start": True}]})
 
     async def recover(self):
-        if (await self.world.call("POST", f"{HOST}/guests/check?listed_only=true"))["guests"]:
-            await self.start()
+        for row in (await self.world.call("POST", f"{HOST}/guests/check?listed_only=true"))["guests"]:
+            task = {"vmid": row["vmid"], "action": row["actions"][0], "start": True}
+            await self.post("guests", {"guests": [task]})
             await self.wait()
         guest = self.world.cluster.read().guests[-1]
         assert (guest.status, guest.lost) == ("running", [])
