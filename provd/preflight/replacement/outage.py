@@ -97,5 +97,7 @@ class Outage:
             direct = self.servers.of_storage(place.partition(":")[0], node)
         if direct or not (location := locate(place, node, self.layout)).exported_by:
             return direct
-        roles = (server for vmid in location.guests for server in self.servers.of_guest(vmid))
-        return tuple(server for server in roles if server.role in HOLD_DATA)
+        roles = [server for vmid in location.guests for server in self.servers.of_guest(vmid)]
+        # Of a guest with several roles, the one with the strongest proof stays.
+        roles.sort(key=lambda server: list(Proof).index(server.proof), reverse=True)
+        return tuple({server.vmid: server for server in roles if server.role in HOLD_DATA}.values())
