@@ -95,7 +95,7 @@ async def test_a_node_gets_more_votes_only_if_it_still_has_the_old_ones(pve, scr
     scratch.afterwards(until_spare, pve, 1)
     scratch.afterwards(one.output, change_votes_command(two.name, old=3, new=1))
     for new in (3, 5):
-        assert (await two.output(change_votes_command(two.name, old=1, new=new))).strip() == "3"
+        assert (await two.output(change_votes_command(two.name.upper(), old=1, new=new))).strip() == "3"
     await until_spare(pve, 2)
     assert (await survey(pve.api)).cluster.version == before.version + 1
     refused = await one.run(change_votes_command("no-such-node", old=1, new=2))

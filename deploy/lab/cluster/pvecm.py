@@ -176,8 +176,9 @@ def change_votes_script(machine: Machine, words: list[str]) -> int:
     except Refused as refusal:
         return _die(str(refusal), DIED)
     with cluster.edit() as state:
+        name = next((node for node in state.nodes if node.lower() == name.lower()), name)
         if name not in state.nodes:
-            return _die(f"cfs-lock 'file-corosync_conf' error: corosync.conf does not list {name}", DIED)
+            return _die(f"corosync.conf does not list {name}", DIED)
         if state.nodes[name].votes == int(old):
             set_votes(state, name, int(new))
         print(state.nodes[name].votes)

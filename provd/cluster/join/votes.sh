@@ -7,7 +7,11 @@
 exec perl -MPVE::Corosync -e '
     use strict;
     my ($name, $old, $new) = @ARGV;
-    my $entry_in = sub { $_[0]{main}{nodelist}{node}{$name} or die "corosync.conf does not list $name\n" };
+    my $entry_in = sub {
+        my $nodes = $_[0]{main}{nodelist}{node};
+        my ($key) = grep { lc eq lc $name } keys %$nodes or die "corosync.conf does not list $name\n";
+        return $nodes->{$key};
+    };
     PVE::Cluster::cfs_update();
     PVE::Cluster::cfs_lock_file("corosync.conf", 10, sub {
         my $conf = PVE::Cluster::cfs_read_file("corosync.conf");

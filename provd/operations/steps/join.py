@@ -165,8 +165,8 @@ async def _undo(context: Context) -> str:
         # Only the host can show that an old record of a half-done join is still true.
         may_have_joined = bool(left) and context.was_paused
         left.append(await context.services.join.remove_entry(context, may_have_joined=may_have_joined))
-        if not left[-1]:
-            await context.resolve(RESTORE_VOTES.name)
+        # A recovery copy from before the join does not list the votes yet.
+        await (owe_votes(context) if left[-1] else context.resolve(RESTORE_VOTES.name))
     return ". ".join(filter(None, left))
 
 

@@ -13,7 +13,7 @@ from provd.domain.operations import Operation, OperationOptions
 from provd.operations.steps.ceph import START_CEPH, STOP_CEPH
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step, Undo
-from provd.operations.steps.weighted_votes import own_votes
+from provd.operations.steps.weighted_votes import RESTORE_VOTES, own_votes
 from provd.profile.restore.save import READ_SECONDS
 from provd.profile.restore.settings import Settings
 from provd.store.cluster import snapshots
@@ -106,7 +106,7 @@ async def _unpin(context: Context) -> None:
     pinned = context.snapshot
     if pinned is None or pinned.operation_id != context.operation.id:
         return
-    if context.host.state in ANSWERED or context.owes(START_CEPH.name):
+    if context.host.state in ANSWERED or context.owes(START_CEPH.name) or context.owes(RESTORE_VOTES.name):
         return
     if await context.services.leave.is_listed(context):
         await context.fleet.change(lambda change: snapshots.unpin(change.db, context.host_id))

@@ -1,10 +1,13 @@
 """Gives a node that has joined with one vote its other votes. `votes_to_join` has the reason."""
 
+from contextlib import AsyncExitStack
 from functools import partial
 
 from provd.cluster.join.commands import change_votes_command
-from provd.domain.errors import ProfileFailed
+from provd.domain.errors import ClusterFailed, ProfileFailed
 from provd.domain.hosts import HostId
+from provd.domain.operations import Kind
+from provd.domain.text.wording import listed
 from provd.operations.steps.context import Context
 from provd.operations.steps.step import Step
 from provd.profile import steps as profile_steps
@@ -25,27 +28,40 @@ async def owe_votes(context: Context) -> None:
         await context.owe(NAME, f"It has 1 vote in the cluster instead of {membership.votes}.")
 
 
-def own_votes(db: Db, host_id: HostId, listed: int) -> int:
-    """Return the votes that a node has to get back, if the cluster now lists it with `listed`."""
+def own_votes(db: Db, host_id: HostId, present: int) -> int:
+    """Return the votes that a node has to get back, if the cluster now lists it with `present`."""
     pinned = snapshots.pinned(db, host_id)
-    is_owed = listed == 1 and NAME in leftovers.steps(db, host_id)
-    return pinned.facts.membership.votes if pinned is not None and is_owed else listed
+    is_owed = present == 1 and NAME in leftovers.steps(db, host_id)
+    return pinned.facts.membership.votes if pinned is not None and is_owed else present
 
 
-async def _raise(node: str, votes: int, run: Run) -> str:
-    done = await run(change_votes_command(node, old=1, new=votes))
+async def _raise_votes(context: Context, run: Run) -> str:
+    """Each change of corosync.conf ends lowered votes, which would take the quorum."""
+    try:
+        cluster = await context.services.admin.cluster(context.password)
+    except ClusterFailed as exc:
+        raise ProfileFailed(f"provd cannot read the cluster: {exc}") from exc
+    if cluster.has_lowered_votes:
+        raise ProfileFailed(f"the expected votes are lowered while {listed(cluster.offline)} cannot vote")
+    done = await run(change_votes_command(context.node, old=1, new=context.membership.votes))
     if done.exit_status != 0:
         raise ProfileFailed(f"corosync.conf was not changed: {done.last_lines}")
-    return f"{node} has {done.stdout.strip()} votes"
+    return f"{context.node} has {done.stdout.strip()} votes"
 
 
 async def _restore(context: Context) -> str:
+    """A repair takes the membership lock only for this step. A join has it already, and keeps it."""
+    context, lock = await context.with_password(), context.services.membership_lock
     step = profile_steps.Step(
         title="votes",
-        take=partial(_raise, context.node, context.membership.votes),
-        advice="Check that `pvecm status` on the host shows a quorum, and repair the host",
+        take=partial(_raise_votes, context),
+        advice="When all nodes are online, repair the host",
     )
-    return await take_steps(context, context.run, [step])
+    await lock.acquire(context.operation)
+    async with AsyncExitStack() as stack:
+        if context.operation.kind is Kind.REPAIR:
+            stack.push_async_callback(lock.release, context.operation)
+        return await take_steps(context, context.run, [step])
 
 
 RESTORE_VOTES = Step(

@@ -56,3 +56,19 @@ async def test_votes_that_did_not_come_back_are_listed_and_come_with_the_next_op
         started = await world.call("POST", f"/api/hosts/{host['id']}/{next_operation}", {}, expect=202)
         assert (await world.until_over(started))["outcome"] == "done", await world.messages(started)
         assert (votes(world), world.rows("SELECT step FROM leftovers")) == ({"pve1": 1, "pve2": 2}, [])
+
+
+async def test_a_repair_leaves_lowered_votes_alone(tmp_path):
+    async with joining(tmp_path) as (world, _, host, operation):
+        world.set_faults(lock_busy=True)
+        await world.until_over(operation)
+        world.set_faults(lock_busy=False)
+        await world.member_down("pve1")
+        with world.cluster.edit() as state:
+            state.expected_votes = 1
+        repair = await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202)
+        assert "the expected votes are lowered" in (await world.until_over(repair))["cause"]
+        assert (world.cluster.read().quorate, votes(world)["pve2"]) == (True, 1)
+        await world.member_up("pve1")
+        await world.until_over(await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202))
+        assert (votes(world)["pve2"], world.rows("SELECT * FROM locks")) == (2, [])
