@@ -211,6 +211,12 @@ async def read_directory(run: Run, path: str) -> Directory:
     return Directory(is_shared(said.partition("\n")[0].removeprefix("type ")), said.endswith("\nempty\n"))
 
 
+async def read_mounts(run: Run) -> Sequence[tuple[str, str]]:
+    """Return the source and the target of each mount, with findmnt's escapes. It accesses no mount."""
+    said = await output_of(run, shell("findmnt --raw --noheadings --nofsroot --output TARGET,SOURCE"))
+    return [(source, target) for target, _, source in (line.partition(" ") for line in said.splitlines())]
+
+
 def needed_paths(guest: StoredGuest) -> Iterator[tuple[str, str]]:
     """Each path on the node with its name for people. A container would start on a share that is missing."""
     needs = guest.config.needs(0)

@@ -12,6 +12,7 @@ from attrs import evolve, frozen
 
 from provd.cluster.replace import remains
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
+from provd.cluster.servers import uses
 from provd.cluster.status.guest_config import Volume, is_true
 from provd.domain.cluster.fates import (
     GONE,
@@ -35,6 +36,7 @@ from provd.preflight.replacement.places import DeadNode
 from provd.preflight.replacement.room import missing_at_home
 from provd.preflight.replacement.strays import with_way_home
 from provd.preflight.replacement.witnesses import ClusterView, NoAnswer, RunOn, Witnesses, each
+from provd.profile.restore.mounts import unescape
 
 Located = tuple[Place, str]
 """With a note."""
@@ -233,7 +235,9 @@ class FateReader(Inquiry):
         nodes = [home] if is_online else self.view.online
         nodes = [one for one in nodes if not self.is_served_by_dead(volume.name, one)]
         if not volume.shared:
-            nodes = [one for one in nodes if one != self.node and self._has_same_share(one, volume.name)]
+            nodes = [
+                one for one in nodes if one != self.node and await self._has_same_share(one, volume.name)
+            ]
         if await self.is_remote(nodes, volume.name):
             return Place.SHARED, ""
         if not is_online:
@@ -245,7 +249,7 @@ class FateReader(Inquiry):
             return Place.UNKNOWN, found.reason
         return Place.PRESENT, f"{volume.name} is empty" if found.is_empty else ""
 
-    def _has_same_share(self, node: str, path: str) -> bool:
+    async def _has_same_share(self, node: str, path: str) -> bool:
         """As the old system had at that path. Few owners mark a bind mount of a share as `shared`."""
         for one in self.storages.values():
             if one.is_shared and one.path and PurePosixPath(path).is_relative_to(one.path):
@@ -254,7 +258,18 @@ class FateReader(Inquiry):
         old, new = (
             {(it.host, it.path) for it in mounts if it.node == name.lower()} for name in (self.node, node)
         )
+        if old and old != new and not self.is_served_by_dead(path, self.node):
+            # The record can be a day old, and the plan of a rescue advises to mount the share.
+            new = await self._mounted_shares(node, path)
         return bool(old) and old == new
+
+    async def _mounted_shares(self, node: str, path: str) -> set[tuple[str, str]]:
+        """Return the server and the mount point of each share that has this path on the node now."""
+        mounts = await self.witnesses.ask([node], remains.read_mounts)
+        if isinstance(mounts, NoAnswer):
+            return set()
+        shares = uses.of_node(node, "", [(source, unescape(target)) for source, target in mounts])
+        return {(one.host, one.path) for one in shares if one.has_path(path)}
 
     async def is_remote(self, nodes: Sequence[str], path: str) -> bool:
         found = await self.witnesses.ask(nodes, remains.read_directory, path)

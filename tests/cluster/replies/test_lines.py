@@ -112,6 +112,7 @@ def test_the_reply_of_a_failed_script_is_refused(parse):
         ("ip", read_addresses),
         ("udevadm", lambda node: read_cards(node.run)),
         ("findmnt", lambda node: remains.read_directory(node.run, "/sys")),
+        ("findmnt", lambda node: remains.read_mounts(node.run)),
         ("zfs", lambda node: remains.read_replicas(node.run)),
         ("qm", lambda node: remains.is_running(node.run, "qemu", 100)),
         ("pvesh", lambda node: remains.read_volumes(node.run, "local")),

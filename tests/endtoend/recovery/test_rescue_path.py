@@ -10,6 +10,7 @@ import pytest
 from deploy.lab.cluster.programs import main as run_program
 from deploy.lab.cluster.servers import server
 from deploy.lab.cluster.state import Guest, HaResource, Storage
+from deploy.lab.machine.root_directory import write_file
 from deploy.lab.runtime import true_time
 from endtoend.cluster.test_members import cluster_with
 from endtoend.recovery.faulty_programs import faulty, held
@@ -142,3 +143,31 @@ async def test_a_rescue_that_resumes_much_later_needs_the_word_again(tmp_path):
         assert [guest(world, vmid).node for vmid in (100, 101)] == ["pve1", "pve3"]
         assert (await world.until_over(await rescue(world, {101: "pve2"})))["outcome"] == "done"
         assert (running(world), guest(world, 101).node) == ({100, 101}, "pve2")
+
+
+async def test_a_bind_mount_is_kept_as_soon_as_the_target_mounts_its_share(tmp_path):
+    """It has no `shared=1`, and provd has recorded the mounts of the target before."""
+    films, fstab = "/mnt/media/films,mp=/films", f"{FILES}:/media /mnt/media nfs defaults 0 0\n"
+
+    def mount(node):
+        write_file(node.root / "etc/fstab", fstab)
+        write_file(node.root / "mnt/media/films/film", "data")
+
+    async def losses():
+        body = {"old_system_is_off": True, "guests": [{"vmid": 100, "target": "pve2"}]}
+        [row] = (await world.call("POST", "/api/hosts/1/rescue?dry_run=true", body))["guests"]
+        return [one["reason"] for one in row["losses"]]
+
+    async with cluster_with(tmp_path, 3, members=2) as (world, [three], _):
+        mount(three)
+        with world.cluster.edit() as state:
+            state.storages.append(share("nas", []))
+            state.guests += [container(100, "nas", mp0=films), server(110, "files", "pve1", FILES)]
+        await world.call("POST", "/api/hosts/1/snapshots")
+        await world.power_off(three)
+        assert await losses() == [f"/mnt/media/films is on a share of {FILES}: mount that on pve2 too"]
+        mount(world.members["pve2"])
+        assert await losses() == []
+        assert (await world.until_over(await rescue(world, {100: "pve2"})))["outcome"] == "done"
+        rescued = guest(world, 100)
+        assert (rescued.node, rescued.status, rescued.config["mp0"]) == ("pve2", "running", films)
