@@ -38,6 +38,7 @@ from provd.domain.text.secrets import Secret
 from provd.store import hosts, operations
 from provd.store.host_changes import Change
 from provd.system.keys import KeyPair
+from timeouts import TIMEOUT
 
 IP = "127.77.0.50"
 NOW = datetime(2026, 11, 22, tzinfo=UTC)
@@ -304,12 +305,27 @@ async def test_the_only_member_survives_a_hanging_join_without_provd(scene, monk
 
 
 @pytest.mark.parametrize("scene", [(1, True)], indirect=True)
-async def test_no_guard_starts_beside_a_leaving_host_that_has_quorum_alone(scene):
+async def test_the_guard_beside_a_leaving_host_with_quorum_alone_needs_its_corosync_link(scene):
+    pid_file = scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid"
     scene.lab.cluster.add_member("pve50", "127.77.0.50", online=False)
+    with scene.lab.cluster.edit() as state:
+        state.nodes["pve50"].votes, state.expected_votes = 2, 3
     cluster = await scene.lab.admin.cluster(None)
     with pytest.raises(ClusterFailed, match="Repair its corosync link"):
         await guard_quorum(scene.context, scene.lab.admin, cluster, votes=2)
-    assert not (scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid").exists()
+    assert not pid_file.exists()
+
+    with scene.lab.cluster.edit() as state:
+        state.nodes["pve50"].online = True
+    await guard_quorum(scene.context, scene.lab.admin, await scene.lab.admin.cluster(None), votes=2)
+    assert pid_file.exists()
+    assert (scene.members(), scene.lab.cluster.read().expected_votes) == ({"pve1": True, "pve50": True}, 3)
+
+    with scene.lab.cluster.edit() as state:  # The host leaves.
+        state.nodes["pve50"].online = False
+    with trio.fail_after(TIMEOUT):
+        while not scene.lab.cluster.read().quorate:
+            await trio.sleep(0.1)
 
 
 @pytest.mark.parametrize("scene", [(1, True)], indirect=True)

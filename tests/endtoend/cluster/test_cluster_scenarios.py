@@ -141,6 +141,7 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
     """If its rebuild is cancelled. The old system does not rejoin the cluster, and can be rebuilt again."""
     async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
         version = world.cluster.read().config_version
+        nodeid = world.cluster.read().nodes["pve3"].nodeid
         cancelled = trio.Event()
 
         async def hold_firmware() -> None:
@@ -163,11 +164,15 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
         assert (machine.wipes(), never_below_quorum(world)) == (0, True)
         assert not PveRoot(machine.root).read().corosync
 
+        refused = await world.call("POST", f"/api/hosts/{host['id']}/ready", expect=409)
+        assert "it is not listed there. Repeat its rebuild or replacement" in refused["detail"]
         again = await world.rebuild(host)
         await world.power_off(machine)
         world.power_on(machine)
         await done(world, again)
         exactly(world, WHOLE, version=version + 2)
+        assert ((await world.host(host))["state"], never_below_quorum(world)) == ("ready", True)
+        assert world.cluster.read().nodes["pve3"].nodeid == nodeid
         assert (machine.wipes(), never_below_quorum(world)) == (1, True)
 
 
