@@ -89,7 +89,8 @@ class Causes:
         if is_old and self._needs_node(volume.name, stored):
             return None  # The gap is that of its server.
         if volume.origin is Origin.REPLICA and (jobs := today.view.jobs_of(guest.vmid)):
-            return Cause(Reason.REPLICATION, min(jobs, key=lambda one: one.target != guest.target).id)
+            job = min(jobs, key=lambda job: job.target != guest.target)
+            return Cause(Reason.REPLICATION, job.id, is_disabled=job.disabled)
         if volume.is_unused:
             return Cause(Reason.UNUSED)
         if volume.key in backed_up(stored) and any(one.name == volume.name for one in stored.disks):

@@ -81,12 +81,12 @@ async def test_a_mount_point_of_a_running_container_changes_with_its_restart(pve
     assert (await scratch.disks(), await held(pve, vmid)) == (disks, [{"rootfs", "mp0"}])
 
 
-async def test_a_disabled_replication_job_copies_again(pve, scratch):
+async def test_an_overdue_replication_job_copies_again(pve, scratch):
     one, two, _ = pve.nodes
     disk = (await scratch.machine(f"--scsi0 {pve.pool}:{SIZE}"))["scsi0"]
     job = await scratch.replicate()
     # `schedule-now` only forgets the last run, so the schedule needs a time in the past.
-    await one.output(f"pvesr disable {job} && pvesr update {job} --schedule '2020-01-01 00:00'")
+    await one.output(f"pvesr update {job} --schedule '2020-01-01 00:00'")
     await scratch.write(one, disk, "new")
     await follow(pve, Cause(Reason.REPLICATION, job), [await scratch.stored()])
 

@@ -1,6 +1,7 @@
 """The forecast finds the backups that exist, and advises nothing that would do harm."""
 
 import pytest
+from attrs import evolve
 
 from forecast.scripted_cluster import SERVER, SERVES, share
 from forecast.test_ways_back import gaps, lab, ways  # noqa: F401
@@ -76,3 +77,15 @@ async def test_a_mounted_datastore_is_not_moved_into_its_own_backup(site, line):
     site.guest(139, SERVES, line)
     site.back_up(139, "nas", 5)
     assert gaps(await site.look()) == [("holds_backups", "files", "loss", (139,))]
+
+
+@pytest.mark.parametrize("is_disabled", [False, True])
+async def test_no_command_runs_a_job_that_the_owner_has_disabled(site, is_disabled):
+    site.guest(100, on="tank")
+    site.replicate(100, 500)
+    [job] = site.survey.replication
+    site.survey = evolve(site.survey, replication=(evolve(job, disabled=is_disabled),))
+    [gap] = gaps_of([await site.look()])
+    commands = [] if is_disabled else ["pvesr schedule-now 100-0"]
+    assert (gap.name, [command.line for command in gap.commands]) == ("replication", commands)
+    assert ("overwrites it" in gap.advice) == is_disabled

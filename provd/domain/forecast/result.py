@@ -106,6 +106,8 @@ class Cause:
     """The job or the storage that is at fault."""
     storage: str = ""
     """One for backups that survives the node. Empty: there is none, or none is needed."""
+    is_disabled: bool = False
+    """The replication job is disabled, so its replica is set aside."""
 
 
 @frozen(kw_only=True)

@@ -162,15 +162,18 @@ def step_for(cause: Cause, exposed: Sequence[Exposed]) -> Step:
                 f"provd could not read {subject}, so {names} may have data that is in no backup.",
                 "Make sure that provd can log in to the nodes: `provd cluster check`. Then check again.",
             )
+        case Reason.REPLICATION if cause.is_disabled:
+            return Step(
+                f"The replication job {subject} of {names} is disabled.",
+                "Its replica can have data that the guest lacks, and the next run overwrites it. Save what "
+                "you need from it. Then enable the job under Replication of that guest in Proxmox VE.",
+            )
         case Reason.REPLICATION:
             return Step(
                 f"The replication job {subject} has not copied {names} lately.",
-                "Under Replication of that guest in Proxmox VE, enable the job, and press “Schedule now”. "
+                "Under Replication of that guest in Proxmox VE, press “Schedule now”. "
                 "If it fails, its log says why.",
-                tuple(
-                    Command(guests[0].node, shlex.join(["pvesr", verb, subject]))
-                    for verb in ("enable", "schedule-now")
-                ),
+                (Command(guests[0].node, shlex.join(["pvesr", "schedule-now", subject])),),
             )
         case Reason.CLOCK:
             return Step(
