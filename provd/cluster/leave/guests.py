@@ -244,7 +244,8 @@ class GuestMigration:
                     return errors_in(done.stdout) or f"exit status {done.exit_status}"
                 return "" if await self._moves(context, guest) else "HA did not migrate it"
         except SshFailed as exc:
-            raise _not_migrated(guest, str(exc)) from exc
+            advice = f"Try again when {guest.node} answers. If it is dead, rescue its guests first."
+            raise _not_migrated(guest, str(exc), advice) from exc
         except trio.TooSlowError as exc:
             raise DeadlinePassed(
                 f"{named(guest)} did not migrate to {target} within two hours", advice=[MOVE_IT]
@@ -286,8 +287,8 @@ def _require_places(placements: Sequence[Placement], *, may_restart: bool) -> No
         raise ClusterFailed("; ".join(problems), advice=[advice])
 
 
-def _not_migrated(guest: Guest, why: str) -> ClusterFailed:
-    return ClusterFailed(f"{named(guest)} could not be migrated: {why}", advice=[MOVE_IT])
+def _not_migrated(guest: Guest, why: str, advice: str = MOVE_IT) -> ClusterFailed:
+    return ClusterFailed(f"{named(guest)} could not be migrated: {why}", advice=[advice])
 
 
 def _is_home(context: OperationContext, guest: Guest) -> bool:

@@ -97,7 +97,8 @@ async def test_a_bind_mount_does_not_stay_shared_if_the_source_of_a_return_dies(
             await reached()
             assert guest(world, 100).config["mp0"] == f"{films},shared=1"
             await world.member_down("pve2")
-        assert (await world.until_over(operation))["outcome"] == "failed"
+        over = await world.until_over(operation)
+        assert (over["outcome"], "Try again when pve2 answers" in over["detail"]) == ("failed", True)
         await world.member_up("pve2")
         await run(world, f"{HOST}/return")
         assert (guest(world, 100).node, guest(world, 100).config["mp0"]) == ("pve3", films)
