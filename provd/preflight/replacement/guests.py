@@ -5,6 +5,7 @@ The member itself can be among them, once it has a new system. It can be the onl
 
 from collections.abc import Collection, Mapping, Sequence
 from functools import partial
+from itertools import compress
 from pathlib import PurePosixPath
 from types import MappingProxyType
 
@@ -23,6 +24,7 @@ from provd.domain.cluster.fates import (
     VolumeFate,
     fate_of,
 )
+from provd.domain.cluster.servers import Service
 from provd.domain.cluster.sit_out import Sitter
 from provd.domain.cluster.storage_content import takes_disks_of
 from provd.domain.errors import ClusterFailed
@@ -235,9 +237,8 @@ class FateReader(Inquiry):
         nodes = [home] if is_online else self.view.online
         nodes = [one for one in nodes if not self.is_served_by_dead(volume.name, one)]
         if not volume.shared:
-            nodes = [
-                one for one in nodes if one != self.node and await self._has_same_share(one, volume.name)
-            ]
+            others = [node for node in nodes if node != self.node]
+            nodes = list(compress(others, await each(partial(self._has_same_share, volume.name), others)))
         if await self.is_remote(nodes, volume.name):
             return Place.SHARED, ""
         if not is_online:
@@ -249,27 +250,25 @@ class FateReader(Inquiry):
             return Place.UNKNOWN, found.reason
         return Place.PRESENT, f"{volume.name} is empty" if found.is_empty else ""
 
-    async def _has_same_share(self, node: str, path: str) -> bool:
+    async def _has_same_share(self, path: str, node: str) -> bool:
         """As the old system had at that path. Few owners mark a bind mount of a share as `shared`."""
         for one in self.storages.values():
             if one.is_shared and one.path and PurePosixPath(path).is_relative_to(one.path):
                 return one.is_on(self.node) and one.is_on(node) and not self.is_served_by_dead(one.storage)
         mounts = [one for one in self.servers.services if one.has_path(path)]
-        old, new = (
-            {(it.host, it.path) for it in mounts if it.node == name.lower()} for name in (self.node, node)
-        )
-        if old and old != new and not self.is_served_by_dead(path, self.node):
+        old, new = ([it for it in mounts if it.node == name.lower()] for name in (self.node, node))
+        if old and not _are_same_mounts(old, new) and not self.is_served_by_dead(path, self.node):
             # The record can be a day old, and the plan of a rescue advises to mount the share.
             new = await self._mounted_shares(node, path)
-        return bool(old) and old == new
+        return _are_same_mounts(old, new)
 
-    async def _mounted_shares(self, node: str, path: str) -> set[tuple[str, str]]:
-        """Return the server and the mount point of each share that has this path on the node now."""
+    async def _mounted_shares(self, node: str, path: str) -> list[Service]:
+        """Return the shares that have this path on the node now."""
         mounts = await self.witnesses.ask([node], remains.read_mounts)
         if isinstance(mounts, NoAnswer):
-            return set()
+            return []
         shares = uses.of_node(node, "", [(source, unescape(target)) for source, target in mounts])
-        return {(one.host, one.path) for one in shares if one.has_path(path)}
+        return [share for share in shares if share.has_path(path)]
 
     async def is_remote(self, nodes: Sequence[str], path: str) -> bool:
         found = await self.witnesses.ask(nodes, remains.read_directory, path)
@@ -316,3 +315,13 @@ def _unless_hidden(found: VolumeFate, guest: StoredGuest, storage: StorageDefini
     title = "Container" if guest.kind == "lxc" else "Disk image"
     note = f"{storage.storage} only lists it if you allow the content “{title}” there"
     return evolve(found, place=Place.UNREACHABLE if storage.is_shared else Place.UNKNOWN, note=note)
+
+
+def _are_same_mounts(old: Sequence[Service], new: Sequence[Service]) -> bool:
+    """Whether both have the same exports at the same mount points. Older records only name the server."""
+    has_sources = all(share.source for share in (*old, *new))
+    before, now = (
+        {(share.source.rstrip("/") if has_sources else share.host, share.path) for share in shares}
+        for shares in (old, new)
+    )
+    return bool(before) and before == now

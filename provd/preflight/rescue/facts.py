@@ -66,12 +66,13 @@ class RescueFacts:
     def survivors(self) -> list[str]:
         return [] if isinstance(self.cluster, str) else [one.name for one in self.cluster.nodes if one.online]
 
-    def server_of_share(self, path: str) -> str:
-        """Return the machine from which the dead node has mounted this path. Empty: none that survives it."""
+    def share_of(self, path: str) -> tuple[str, str] | None:
+        """Return the source and mount point of the share that has this path, if it outlives the dead node."""
         location = locate_path(path, self.node, self._layout)
         if not location.share or location.is_exported_by(self.node):
-            return ""
-        return self._layout.of(self.node).mounts[location.share].server
+            return None
+        mount = self._layout.of(self.node).mounts[location.share]
+        return (mount.source or mount.server, location.share) if mount.server else None
 
     @cached_property
     def _layout(self) -> ClusterLayout:

@@ -105,8 +105,9 @@ def _option(
 
 def _lost_data(facts: RescueFacts, one: Stranded, copy: Copy, node: str) -> Iterator[Loss]:
     for volume in one.guest.volumes:
-        if volume.key in copy.lacks and volume.is_path and (server := facts.server_of_share(volume.name)):
-            yield Loss(volume.key, f"{volume.name} is on a share of {server}: mount that on {node} too")
+        if volume.key in copy.lacks and volume.is_path and (share := facts.share_of(volume.name)):
+            advice = f"mount {share[0]} at {share[1]} on {node} too"
+            yield Loss(volume.key, f"{volume.name} is on a share: {advice}")
         elif volume.key in copy.lacks:
             where = "is not on its storage" if volume.place is Place.ABSENT else f"stays on {facts.node}"
             held = "" if copy.source is Source.SHARED else f", and is not in its {copy.source}"

@@ -147,10 +147,10 @@ async def test_a_rescue_that_resumes_much_later_needs_the_word_again(tmp_path):
 
 async def test_a_bind_mount_is_kept_as_soon_as_the_target_mounts_its_share(tmp_path):
     """It has no `shared=1`, and provd has recorded the mounts of the target before."""
-    films, fstab = "/mnt/media/films,mp=/films", f"{FILES}:/media /mnt/media nfs defaults 0 0\n"
+    films = "/mnt/media/films,mp=/films"
 
-    def mount(node):
-        write_file(node.root / "etc/fstab", fstab)
+    def mount(node, export="/media"):
+        write_file(node.root / "etc/fstab", f"{FILES}:{export} /mnt/media nfs defaults 0 0\n")
         write_file(node.root / "mnt/media/films/film", "data")
 
     async def losses():
@@ -165,7 +165,10 @@ async def test_a_bind_mount_is_kept_as_soon_as_the_target_mounts_its_share(tmp_p
             state.guests += [container(100, "nas", mp0=films), server(110, "files", "pve1", FILES)]
         await world.call("POST", "/api/hosts/1/snapshots")
         await world.power_off(three)
-        assert await losses() == [f"/mnt/media/films is on a share of {FILES}: mount that on pve2 too"]
+        advice = [f"/mnt/media/films is on a share: mount {FILES}:/media at /mnt/media on pve2 too"]
+        assert await losses() == advice
+        mount(world.members["pve2"], "/other")
+        assert await losses() == advice
         mount(world.members["pve2"])
         assert await losses() == []
         assert (await world.until_over(await rescue(world, {100: "pve2"})))["outcome"] == "done"
