@@ -25,6 +25,7 @@ def obstacle(
         )
     changing = ", ".join(sorted(away))
     rest = cluster.with_back(away).without_node(hostname)
+    votes = entry.votes if entry is not None else votes
     match quorum_with_newcomer(cluster, hostname, away, off, votes=votes, keep_entry=False):
         case Quorum.KEPT | Quorum.BRIEFLY_LOST:
             return None

@@ -25,7 +25,7 @@ async def owe_votes(context: Context) -> None:
     membership = context.membership
     if membership.votes_to_join < membership.votes:
         await context.include(NAME)
-        await context.owe(NAME, f"It has 1 vote in the cluster instead of {membership.votes}.")
+        await context.owe(NAME, f"It has not got its {membership.votes} votes in the cluster back yet.")
 
 
 def own_votes(db: Db, host_id: HostId, present: int) -> int:

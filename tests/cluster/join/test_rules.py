@@ -107,6 +107,10 @@ def test_waits_for_the_operator(lab: Cluster, away: str, votes: int, expected: s
     assert re.search(expected, obstacle(lab, "new", away.split(), votes=votes) or "")
 
 
+def test_an_entry_that_stays_counts_with_the_votes_that_it_has():
+    assert obstacle(cluster("a b", "new"), "new", (), votes=3) is None
+
+
 # --- whether it is a member -----------------------------------------------------------------------
 
 ADDRESS = ip_address("192.0.2.3")

@@ -51,7 +51,7 @@ async def test_votes_that_did_not_come_back_are_listed_and_come_with_the_next_op
         await world.until_over(operation)
         assert votes(world) == {"pve1": 1, "pve2": 1}
         [(listed,)] = world.rows("SELECT message FROM leftovers")
-        assert listed == "It has 1 vote in the cluster instead of 2."
+        assert listed == "It has not got its 2 votes in the cluster back yet."
         world.set_faults(lock_busy=False)
         started = await world.call("POST", f"/api/hosts/{host['id']}/{next_operation}", {}, expect=202)
         assert (await world.until_over(started))["outcome"] == "done", await world.messages(started)
