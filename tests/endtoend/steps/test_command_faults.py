@@ -23,11 +23,18 @@ from endtoend.steps.faults import install
 from endtoend.steps.lab_digest import LabDigest
 from endtoend.steps.rescues import Rescue, ReturnWithVolumes
 from endtoend.steps.scenarios import SCENARIOS, Scenario
+from endtoend.steps.small_scenarios import Addition, OnlyNode
 from endtoend.world import open_world, patch_daemons
 from simulator.simulation import LIMIT, SEED, Simulation
 
 FAULTS = ("before", "after", "hang", "node_dies", "provd_dies")
-SCENES = {**SCENARIOS, "rescue": Rescue, "return_with_volumes": ReturnWithVolumes}
+SCENES = {
+    **SCENARIOS,
+    "addition": Addition,
+    "only_node": OnlyNode,
+    "rescue": Rescue,
+    "return_with_volumes": ReturnWithVolumes,
+}
 WITHOUT_COMMANDS = ("wipe", "inspection")
 DRAWN = "drawn"
 PATIENCE = 200

@@ -1,0 +1,82 @@
+"""Scenarios for a new node that the owner has installed, and for the only node of a cluster."""
+
+from deploy.lab.cluster import contents
+from deploy.lab.cluster.machine import Machine as PveRoot
+from endtoend.recovery.test_last_node import add_container
+from endtoend.steps.scenarios import NAME, Scenario
+
+
+class Addition(Scenario):
+    """The cluster has one node, which needs its guard."""
+
+    others = 1
+
+    async def set_up(self):
+        self.machine = self.world.machine(3)
+        self.onto = await self.world.install_by_hand(self.machine, NAME)
+
+    async def start(self):
+        address = PveRoot(self.machine.root).read().ip
+        request = {"onto": await self.world.with_fingerprint(self.onto | {"address": address})}
+        await self.world.call("POST", "/api/fresh-system/join", request | {"server_type": "nuc"}, expect=202)
+
+    async def recover(self):
+        host = await self.host()
+        if host["retry_until"]:
+            await self.post("rejoin")
+        elif host["state"] != "ready":
+            await self.start()
+        elif await self.leftovers():
+            await self.post("repair")
+        await self.wait()
+        assert ((await self.host())["state"], await self.leftovers()) == ("ready", {})
+        assert self.world.member_states() == {"pve1": True, NAME: True}
+
+
+class OnlyNode(Scenario):
+    """Its rebuild takes its container through a backup, and restores the cluster."""
+
+    others = 1
+    VOLUME = "local-lvm:vm-101-disk-0"
+
+    async def set_up(self):
+        world = self.world
+        self.machine = world.member_machine(3)
+        await world.register_member(self.machine)
+        await world.power_on_member(self.machine)
+        await world.call("POST", "/api/cluster")
+        await world.member_down("pve1")
+        with world.cluster.edit() as state:
+            del state.nodes["pve1"]
+            state.expected_votes, state.profile = state.configured_votes, "pve92"
+        await world.call("POST", "/api/cluster")
+        add_container(world, 101, NAME)
+        with world.cluster.edit() as state:
+            contents.write(state, NAME, self.VOLUME, "newer than its backup")
+
+    async def start(self):
+        await self.post("rebuild", {"back_up_guests": True})
+
+    async def assist(self):
+        if self.is_dead and self.world.rows("SELECT state FROM hosts") == [("pxe_ready",)]:
+            self.is_dead = False
+            self.world.power_on(self.machine)
+
+    async def recover(self):
+        host = await self.host()
+        if host["retry_until"]:
+            await self.post("rejoin")
+        elif host["state"] != "ready" and self.machine.wipes():
+            await self.world.power_off(self.machine)
+            await self.post("replace", {"old_system_is_off": True})
+            self.is_dead = True
+        elif host["state"] != "ready":
+            await self.world.call("POST", "/api/hosts/1/ready")
+        await self.wait()
+        if await self.leftovers():
+            await self.post("repair")
+            await self.wait()
+        state = self.world.cluster.read()
+        assert ((await self.host())["state"], await self.leftovers()) == ("ready", {})
+        assert [guest.status for guest in state.guests] == ["running"]
+        assert contents.read(state, NAME, self.VOLUME) == "newer than its backup"
