@@ -15,6 +15,7 @@ from endtoend.recovery.test_servers_first import NAMES, backup_of, replace
 from endtoend.steps import faults
 from endtoend.steps.scenarios import DISKS
 from endtoend.world import open_world, patch_daemons
+from provd.domain.activity import Event
 
 FILMS = {
     "rootfs": "local-lvm:vm-140-disk-0,size=8G",
@@ -121,6 +122,20 @@ async def test_a_replacement_brings_them_back_after_a_kill_and_a_failed_rebuild(
         assert_is_whole(world)
         state = world.cluster.read()
         assert (state.starts, len(state.storages[-1].backups)) == ([153, 140], 3)
+
+
+@pytest.mark.simulated
+async def test_a_backup_without_progress_is_reported_and_can_still_finish(tmp_path):
+    async with node_with_tied_guests(tmp_path) as (world, machine, host):
+        world.patience = 1500
+        async with held([machine.root], "vzdump", "140*") as reached:
+            operation = await world.rebuild(host, **CONSENT)
+            await reached()
+            await world.reported(operation, Event.OPERATION_STALLED, "the backup of guest 140")
+            assert machine.wipes() == 0
+        assert ((await world.until_over(operation))["outcome"], machine.wipes()) == ("done", 1)
+        assert (await world.events(operation)).count(Event.OPERATION_STALLED) == 1
+        assert_is_whole(world)
 
 
 async def test_a_backup_that_has_skipped_files_erases_nothing(tmp_path):
