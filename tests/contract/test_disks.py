@@ -3,7 +3,14 @@
 import pytest
 
 from provd.cluster.replace.backups import read_backups
-from provd.cluster.replace.remains import is_running, read_guests, read_storages, read_unmounted, read_volumes
+from provd.cluster.replace.remains import (
+    is_running,
+    read_guests,
+    read_mounts,
+    read_storages,
+    read_unmounted,
+    read_volumes,
+)
 from provd.cluster.status.machine import RUNNING_SYSTEM, describe_command, parse_description
 from provd.domain.errors import ClusterFailed
 
@@ -14,6 +21,11 @@ async def test_a_node_names_the_disk_of_its_system(pve):
     assert system
     assert all(one.size > 1 << 30 for one in system)
     assert machine.identity.links
+
+
+async def test_the_mounts_include_the_root_file_system(pve):
+    node = pve.nodes[0]
+    assert (await node.output("findmnt -nv -o SOURCE /"), "/") in await read_mounts(node.run)
 
 
 async def test_storages_say_where_their_data_is(pve):

@@ -9,6 +9,7 @@ from provd.cluster.final_backup import commands
 from provd.cluster.guest_restore.slots import backup_of
 from provd.cluster.replace.backups import read_backups, read_content
 from provd.cluster.replace.remains import is_running
+from provd.cluster.transfer_progress import BACKUP_PROBE, read_progress
 from provd.domain.cluster.sit_out import Sitter
 from provd.domain.errors import ClusterFailed
 from provd.operations.guest_tasks.restore import restore
@@ -96,3 +97,16 @@ async def test_a_machine_gets_an_excluded_disk_back_and_no_backup_is_pruned(pve,
     await node.output(f"vzdump {scratch.vmid} --storage {pve.shared} --prune-backups keep-last=1")
     left = {one.volume for one in await read_backups(node.run, pve.shared, [scratch.vmid])}
     assert left & {volume, older.volume} == {volume}
+
+
+async def test_a_backup_has_progress_only_while_its_lock_is_held(pve, scratch):
+    node, work = pve.nodes[0], f"{ROOT}/run/provd-backup"
+    await scratch.machine(f"--scsi0 {pve.local}:{SIZE}")
+    scratch.afterwards(node.output, f"rm -f {work}/{scratch.vmid}-*")
+    await commands.back_up(node.run, await scratch.stored(), {"scsi0"}, pve.shared, "first")
+    assert await read_progress(node.run, BACKUP_PROBE) is None
+
+    # A running backup could end before the probe, so flock holds the lock in its place.
+    progress = await read_progress(node.run, f"flock {work}/lock {BACKUP_PROBE}")
+    assert progress.moved_bytes > 0
+    assert progress.log_bytes > 0
