@@ -1,5 +1,6 @@
 """Runs each YAML file of this folder: a small homelab, with the right result at its top."""
 
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -9,7 +10,10 @@ from cases.case_file import Case, read_case
 from cases.terminal import Terminal
 from deploy.lab.cluster import ha
 from deploy.lab.cluster.state import ClusterState
-from homelabs.judge import Judge, doubles
+from homelabs.builder import Site
+from homelabs.data import places
+from homelabs.judge import PROMISING, Judge, doubles
+from homelabs.owner import Owner
 
 
 @pytest.mark.parametrize("file", sorted(Path(__file__).parent.glob("*.yaml")), ids=lambda file: file.stem)
@@ -36,6 +40,8 @@ async def test_the_case_has_the_right_result(tmp_path, file):
 async def recover(case: Case, terminal: Terminal, promises: list[dict]) -> None:
     site, cluster = terminal.site, terminal.site.world.cluster
     before = without_cds(cluster.read())
+    mounted = await data_mounts(site)
+    assert len(mounted) == len(case.nodes[case.dies].disks)
     await site.kill()
     judge = Judge.at_death(before, cluster.read(), site.writes, promises)
     assert list(judge.false_forecasts(case.dies)) == []
@@ -55,10 +61,28 @@ async def recover(case: Case, terminal: Terminal, promises: list[dict]) -> None:
 
     state = without_cds(cluster.read())
     assert [*doubles(state, cluster.pve), *judge.harm(state), *judge.broken_promises(state)] == []
+    assert list(lost_lines(before, state, promises)) == []
+    assert await data_mounts(site) == mounted
     assert (state.quorate, site.world.member_states()) == (True, dict.fromkeys(case.nodes, True))
     assert list(case.right.recovery.mismatches(" ".join(terminal.outputs))) == []
     assert running(state) >= set(case.right.runs)
     assert {guest.vmid for guest in state.guests if guest.node == case.dies} >= set(case.right.at_home)
+
+
+def lost_lines(before: ClusterState, after: ClusterState, promises: list[dict]) -> Iterator[str]:
+    """Yield each setting that a promised or unaffected guest has lost. `Judge` checks the volumes."""
+    unpromised = {guest["vmid"] for guest in promises if guest["way"] not in PROMISING}
+    configs = {guest.vmid: guest.config for guest in after.guests}
+    for guest in (guest for guest in before.guests if guest.vmid not in unpromised):
+        for key, value in guest.config.items():
+            if key not in places(guest) and configs[guest.vmid].get(key) != value:
+                yield f"{guest.vmid} has lost `{key}: {value}`"
+
+
+async def data_mounts(site: Site) -> set[str]:
+    """Return the mount point and the source of each data disk that the victim has mounted."""
+    table = await Owner(site).type_at(site.home.victim, "findmnt -rn -o TARGET,SOURCE,FSTYPE")
+    return {row for row in table.splitlines() if row.endswith((" ext4", " zfs")) and not row.startswith("/ ")}
 
 
 def running(state: ClusterState) -> set[int]:

@@ -46,7 +46,7 @@ class Owner:
             raise DeadEnd(f"{path}: {response.json()['detail']}")
         return response.json()
 
-    async def type_at(self, node: str, line: str) -> None:
+    async def type_at(self, node: str, line: str) -> str:
         machine = self.site.machines[node]
         system = InstalledSystem(root=machine.root, ip=machine.ip, ssh_port=0, say=print)
         done = await trio.run_process(
@@ -59,6 +59,7 @@ class Owner:
         print(f"{node}# {line}\n{done.stdout.decode()}")
         if done.returncode:
             raise DeadEnd(f"`{line}` fails: {done.stdout.decode()}")
+        return done.stdout.decode()
 
     # --- while all is well ---
 
