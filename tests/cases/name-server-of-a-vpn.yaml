@@ -24,4 +24,5 @@ jobs.cfg: |
     all 1
 right:
   forecast:
+    says: ['pve reaches the DNS server 100\.100\.100\.100 only through a service of its old system']
     never: ['because the new system could not reach its name server, only for download', \(\d+ bytes\)]

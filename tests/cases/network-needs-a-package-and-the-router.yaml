@@ -1,5 +1,5 @@
 # Right: the forecast says that pve1 cannot get its own network back while the router is lost, because Open
-# vSwitch comes from the internet.
+# vSwitch comes from the internet. The same is true of its QDevice client.
 qdevice: 192.0.2.3
 addresses: {100: 192.0.2.1}
 nodes:
@@ -48,4 +48,6 @@ nodes:
           ovs_ports eno1
 right:
   forecast:
-    says: [Open vSwitch]
+    says:
+      - pve1 cannot get its network with Open vSwitch back without [^.]*router
+      - pve1 cannot get its QDevice client back without [^.]*router
