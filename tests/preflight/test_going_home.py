@@ -12,7 +12,7 @@ from provd.domain.cluster.migration import Migration
 from provd.domain.rescue.home import OldVolume, RescuedGuest
 from provd.preflight.going_home import route
 from provd.preflight.going_home.belongings import Home, belongings, is_same_guest
-from provd.preflight.going_home.look import Look
+from provd.preflight.going_home.look import Look, _has_disks
 
 AT, OLD = datetime(2026, 3, 1, tzinfo=UTC), "lvm:vm-100-disk-1"
 PHOTOS = ("mp0", f"{OLD},mp=/photos")
@@ -101,6 +101,16 @@ def test_a_volume_takes_a_way_that_proxmox_ve_can_go(now, working, status, way):
     )
     found, it = route.routed(asked, guest, there, home, [], {("pve1", "nas"): 1})
     assert (None if found.obstacle else (it.hops | it.mapped, route.moves(guest, there, home, it))) == way
+
+
+@pytest.mark.parametrize(("content", "kinds"), [("vm-vol,iso", ["qemu"]), ("ct-vol", ["lxc"]), ("iso", [])])
+def test_a_return_uses_a_storage_by_the_content_types_of_9_3(content, kinds):
+    storage = evolve(STORAGES["lvm"], content=content)
+    home = evolve(HOME, storages=STORAGES | {"lvm": storage})
+    assert _has_disks(storage) is bool(kinds)
+    for kind, key in (("qemu", "scsi0"), ("lxc", "rootfs")):
+        restored = evolve(stored(**{key: "nas:vm-100-disk-0"}), kind=kind)
+        assert route.origins(rescued(**{key: OLD}), restored, home) == ({key: "lvm"} if kind in kinds else {})
 
 
 @pytest.mark.parametrize("absent", [frozenset(), frozenset({"/srv/\x1b[2J"})])

@@ -87,12 +87,13 @@ def test_the_bridge_is_in_the_network_of_provd(node, network, needs, expected):
 def test_only_active_storages_for_disk_images_count(node):
     rows = [
         storage("local", 800, content="iso,backup"),
+        storage("containers", 800, content="ct-vol"),
         storage("down", 800, status="unknown"),
         storage("other", 800, node="pve2"),
         storage("san", 800, plugintype="iscsi"),
         storage("nas", 700, shared=1),
         storage("small", 35),
-        storage("local-zfs", 50),
+        storage("local-zfs", 50, content="vm-vol"),
     ]
     found = node(storages=json.dumps(rows))
     assert [one.name for one in found.offer.storages] == ["nas", "small", "local-zfs"]
