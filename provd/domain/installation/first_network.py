@@ -1,4 +1,7 @@
-"""The VLAN tag and the bond that a new system sets up at its first boot. The installer knows neither."""
+"""The VLAN tag and the bond that a new system sets up at its first boot.
+
+Before Proxmox VE 9.3, the installer cannot set them up. provd does not use the options of later installers.
+"""
 
 from attrs import frozen
 
