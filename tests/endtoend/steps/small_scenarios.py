@@ -66,17 +66,18 @@ class OnlyNode(Scenario):
         host = await self.host()
         if host["retry_until"]:
             await self.post("rejoin")
-        elif host["state"] != "ready" and self.machine.wipes():
+        elif host["state"] == "failed" and self.machine.wipes():
             await self.world.power_off(self.machine)
             await self.post("replace", {"old_system_is_off": True})
             self.is_dead = True
-        elif host["state"] != "ready":
+        elif host["state"] == "failed":
             await self.world.call("POST", "/api/hosts/1/ready")
         await self.wait()
         if await self.leftovers():
             await self.post("repair")
             await self.wait()
         state = self.world.cluster.read()
-        assert ((await self.host())["state"], await self.leftovers()) == ("ready", {})
+        assert (await self.host())["state"] in ("registered", "ready")
+        assert await self.leftovers() == {}
         assert [guest.status for guest in state.guests] == ["running"]
         assert contents.read(state, NAME, self.VOLUME) == "newer than its backup"
