@@ -61,7 +61,7 @@ class Aftermath(FateReader):
             outage=death.outage(() if way is Way.BY_HAND else death.stricken.keys() - back),
             is_rescue=way is Way.RESCUE,
         )
-        inherited = {field.alias: getattr(assumed, field.name) for field in fields(FateReader)}
+        inherited = {field.name.lstrip("_"): getattr(assumed, field.name) for field in fields(FateReader)}
         return cls(**inherited, death=death, failure=failure, way=way, known=known)
 
     @property

@@ -43,7 +43,7 @@ from provd.operations.steps.servers import order
 from provd.operations.steps.sit_out import back_up, bring_back
 from provd.operations.steps.step import Step
 from provd.progress.timeline import MILESTONES
-from provd.store import hosts, images, operations, steps
+from provd.store import hosts, images, operations
 from provd.store.cluster import created_cluster, departures, member_machines, rejoins, safeguards
 from provd.store.host_changes import Change
 from provd.store.machines import boot_consents, disk_selections, first_networks, hand_installed, identities
@@ -164,7 +164,7 @@ def _resume(services: Services, change: Change, host: Host, operation: Operation
 
 
 def _complete(services: Services, change: Change, host: Host, operation: Operation) -> None:
-    joined = join.JOIN.name in steps.done_since(change.db, host.id, *boot.BEGIN_A_SYSTEM)
+    joined = join.has_joined(change.db, host.id)
     result = "in the cluster" if joined else "ready, without a cluster"
     host = change.fact(host.id, Fact.COMPLETED, f"{operation.hostname} is {result}")
     created_cluster.finish(change.db, host.id)

@@ -15,11 +15,12 @@ from provd.cluster.ssh.temporary_key import KEY_LIVES
 from provd.config.provisioning import NewMachines
 from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, JoinFailed, ProvdError
-from provd.domain.hosts import IPAddress
+from provd.domain.hosts import HostId, IPAddress
 from provd.domain.lifecycle import State
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.operations.steps.autostart import owe_start
+from provd.operations.steps.boot import BEGIN_A_SYSTEM
 from provd.operations.steps.context import Context
 from provd.operations.steps.guests import END_MAINTENANCE
 from provd.operations.steps.last_node import LastNode
@@ -27,9 +28,9 @@ from provd.operations.steps.qdevice import plan_connection
 from provd.operations.steps.replication import keep_old_disks
 from provd.operations.steps.step import Step, Undo
 from provd.operations.steps.weighted_votes import RESTORE_VOTES, owe_votes
-from provd.store import activity, leftovers
+from provd.store import activity, leftovers, steps
 from provd.store.cluster import moves, replacements
-from provd.store.database import now
+from provd.store.database import Db, now
 from provd.store.machines import identities
 from provd.system.ssh import AuthRefused
 
@@ -39,6 +40,9 @@ machine before."""
 
 HOST_SECONDS = 10.0
 """Time limit for undoing something on the host. To undo a join takes 3 s."""
+
+MARK_AS_READY = "Press “Mark as ready” on its page, and then “Repair” if it has unfinished steps."
+"""The next step for an added host that has failed after its join."""
 
 _MAY_HAVE_CLUSTER = (
     "{host} may already have the cluster's configuration. To go on, switch it off and replace it again"
@@ -143,6 +147,11 @@ def join_deadline(context: Context) -> Iterator[None]:
         last = context.fleet.store.read(lambda db: activity.seen_last(db, context.operation.id))
         seen = [f"seen last: {line.message}" for line in last]
         raise DeadlinePassed(exc.reason.cause, evidence=seen, advice=exc.reason.advice) from exc
+
+
+def has_joined(db: Db, host_id: HostId) -> bool:
+    """Whether the host's latest system has joined the cluster, even if its operation has then failed."""
+    return JOIN.name in steps.done_since(db, host_id, *BEGIN_A_SYSTEM)
 
 
 def _has_begun(context: Context) -> bool:

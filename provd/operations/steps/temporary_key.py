@@ -2,6 +2,8 @@
 
 from collections.abc import Iterator
 
+import trio
+
 from provd.cluster.ssh import key_removal
 from provd.cluster.ssh.host import HostSsh
 from provd.cluster.ssh.temporary_key import key_expiry
@@ -14,12 +16,13 @@ from provd.operations.steps.adapt import ADAPT
 from provd.operations.steps.boot import TAKE_OVER
 from provd.operations.steps.context import INSTALLED, Context, Services
 from provd.operations.steps.dead_member import LOCK_OUT
-from provd.operations.steps.join import HOST_SECONDS, JOIN, join_deadline, run_once
+from provd.operations.steps.join import HOST_SECONDS, JOIN, has_joined, join_deadline, run_once
 from provd.operations.steps.step import Step, Undo
 from provd.store import activity, operations, steps
 from provd.store.cluster import rejoins
 from provd.store.database import Db, now
 from provd.store.host_changes import Change
+from provd.system.ssh import AuthRefused
 
 
 async def _remove(context: Context) -> None:
@@ -65,9 +68,25 @@ def _way_in(context: Context) -> HostSsh:
     return context.ssh
 
 
+async def _is_refused_after_join(context: Context) -> bool:
+    """Whether the new member refuses the temporary key, without which no retry can work."""
+    if context.fleet.store.read(lambda db: has_joined(db, context.host_id)):
+        with trio.move_on_after(HOST_SECONDS):
+            try:
+                async with context.ssh.open():
+                    return False
+            except ProvdError as exc:
+                return isinstance(exc, AuthRefused)
+    return False
+
+
 async def _clean_up(context: Context) -> None:
     is_removed = context.services.keys.expiry(context) is None
-    if not _has_key(context) or is_removed or can_retry(context):
+    if not _has_key(context) or is_removed:
+        return
+    if can_retry(context):
+        if await _is_refused_after_join(context):  # The removal has failed after it took effect.
+            await context.report(Event.KEY_REMOVED, "the host no longer accepts the temporary SSH key")
         return
     try:
         ssh = _way_in(context)
