@@ -19,6 +19,7 @@ from provd.operations.onboarding.server_type import choose_server_type
 from provd.operations.registration import HostDefinition, HostRegistry
 from provd.operations.runner import Operations
 from provd.operations.start_onto import with_key
+from provd.operations.steps.join import MARK_AS_READY, has_joined
 from provd.preflight.checks.qdevice import has_qdevice
 from provd.preflight.collect import Preflight
 from provd.preflight.facts import Facts
@@ -137,6 +138,8 @@ def _unused_host(db: Db, target: Target) -> Host | None:
     """Raises `Conflict` if the machine is or was a node."""
     found = hosts.find_by_mac(db, [one.mac for one in target.system.machine.links])
     for host in found:
+        if host.state is State.FAILED and has_joined(db, host.id) and target.fresh.name == host.hostname:
+            raise Conflict(f"{host.hostname} has already joined the cluster.", advice=[MARK_AS_READY])
         was_node = snapshots.latest(db, host.id) is not None or member_machines.is_member(db, host)
         if was_node or host.state is State.READY:
             replace = f"provd host replace {host.hostname} --onto {target.system.address}"

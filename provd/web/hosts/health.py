@@ -25,6 +25,7 @@ from provd.health.qdevice import of_qdevice
 from provd.health.search import search
 from provd.health.servers.concerns import of_servers
 from provd.health.updates import of_support, of_updates
+from provd.operations.steps.join import MARK_AS_READY, has_joined
 from provd.store import hosts, leftovers, operations
 from provd.store.cluster import guest_tasks, rescued
 from provd.store.database import Db, now
@@ -189,7 +190,7 @@ def _of_hosts(parts: Parts) -> Iterator[Finding]:
             message = f"Operation {operation.id} of {host.hostname} {_WAITS[attention]}."
             yield Concern(name=str(attention), message=message, action=action, host=host, event=None)
         elif operation is None and attention == "failed":
-            yield _failed(host, parts.store.read(partial(operations.last_kind, host_id=host.id)))
+            yield parts.store.read(partial(_failed, host=host))
         elif attention == "leftovers":
             message = parts.store.read(partial(_what_is_left, host=host))
             action = on_page(host, "See what is left", "unfinished", "#leftovers")
@@ -234,7 +235,8 @@ def _of_own_data(parts: Parts) -> Iterator[Finding]:
             yield Concern(name=name, message=check.message, action=CHECK_PROVD, check=check)
 
 
-def _failed(host: Host, kind: Kind | None) -> Concern:
+def _failed(db: Db, host: Host) -> Concern:
+    kind = operations.last_kind(db, host.id)
     message = f"The last operation of {host.hostname} did not finish."
     action = on_page(host, "See why", "show")
     if kind is Kind.REPLACE and host.retry_until is None:
@@ -242,7 +244,7 @@ def _failed(host: Host, kind: Kind | None) -> Concern:
         action = on_page(host, "Replace…", "replace", "#replace", "Its page says why.")
     elif kind is Kind.ADD and host.retry_until is None:
         advice = f"To go on, run `provd host join --onto {host.ip} --name {host.hostname}`."
-        action = on_page(host, "See why", "show", advice=advice)
+        action = on_page(host, "See why", "show", advice=MARK_AS_READY if has_joined(db, host.id) else advice)
     return Concern(name="failed", message=message, action=action, host=host, is_urgent=True, event=None)
 
 

@@ -16,6 +16,7 @@ from provd.domain.operations import Kind, Operation
 from provd.domain.text.wording import ending
 from provd.images.signed_loaders import GRUB
 from provd.installer.plan import plan_or_reason
+from provd.operations.steps.join import has_joined
 from provd.progress.last_attempt import last_attempt
 from provd.store import activity, inventory_outbox, operations
 from provd.store.cluster import member_machines, snapshots
@@ -95,6 +96,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
             move=move_view(parts, host),
             pending=member_view(parts, host),
             outlook=summary,
+            has_joined=facts.has_joined,
             note=summary.why or ("" if is_reason else note),
             late=late,
             system=system,
@@ -159,6 +161,7 @@ def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
         protected=parts.protection.reason(host),
         lacks_password=lacks_password(parts, host, past[0] if past and past[0].active else None),
         is_foreign_member=is_foreign_member(parts, host),
+        has_joined=parts.store.read(lambda db: has_joined(db, host.id)),
     )
 
 

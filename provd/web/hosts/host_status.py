@@ -11,6 +11,7 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import SETTLED, State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome
 from provd.domain.text.wording import ending
+from provd.operations.steps.join import MARK_AS_READY
 from provd.web.rendering import duration
 
 
@@ -27,6 +28,8 @@ class Facts:
     """Whether its operation needs the cluster's root password."""
     is_foreign_member: bool = False
     """Whether it is a running cluster member that provd has not installed."""
+    has_joined: bool = False
+    """Whether its latest system has joined the cluster."""
 
     @property
     def running(self) -> Operation | None:
@@ -92,11 +95,15 @@ def _failed(facts: Facts) -> Outlook:
     ended = facts.ended
     if facts.host.retry_until is not None:
         ahead = "“Retry from join” joins the installed system without reinstalling it."
+    elif ended is not None and ended.kind is Kind.ADD and facts.has_joined:
+        ahead = f"It has joined the cluster. {MARK_AS_READY}"
     elif ended is not None and ended.kind is Kind.ADD:
         ahead = "Fix the cause, then press “Add again”. You do not have to install it again."
     else:
         button = "Replace" if ended is not None and ended.kind is Kind.REPLACE else "Rebuild"
         ahead = f"The host boots from its local disk. Fix the cause, then press {button}."
+        if facts.has_joined:
+            ahead += " If it works in the cluster as it should, press “Mark as ready” instead."
     if ended is None:
         return Outlook(text="Failed. The operation is no longer in the database.", next=ahead)
     return Outlook(

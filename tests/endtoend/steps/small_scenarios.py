@@ -3,7 +3,7 @@
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.machine import Machine as PveRoot
 from endtoend.recovery.test_last_node import add_container
-from endtoend.steps.scenarios import NAME, Scenario
+from endtoend.steps.scenarios import HOST, NAME, Scenario
 
 
 class Addition(Scenario):
@@ -20,15 +20,21 @@ class Addition(Scenario):
         request = {"onto": await self.world.with_fingerprint(self.onto | {"address": address})}
         await self.world.call("POST", "/api/fresh-system/join", request | {"server_type": "nuc"}, expect=202)
 
+    async def advice(self):
+        return (await self.world.client.get("/api/health")).text
+
     async def recover(self):
         host = await self.host()
         if host["retry_until"]:
             await self.post("rejoin")
+        elif host["state"] != "ready" and "Mark as ready" in await self.advice():
+            await self.world.call("POST", f"{HOST}/ready")
         elif host["state"] != "ready":
             await self.start()
-        elif await self.leftovers():
-            await self.post("repair")
         await self.wait()
+        if await self.leftovers():
+            await self.post("repair")
+            await self.wait()
         assert ((await self.host())["state"], await self.leftovers()) == ("ready", {})
         assert self.world.member_states() == {"pve1": True, NAME: True}
 
@@ -71,7 +77,7 @@ class OnlyNode(Scenario):
             await self.post("replace", {"old_system_is_off": True})
             self.is_dead = True
         elif host["state"] == "failed":
-            await self.world.call("POST", "/api/hosts/1/ready")
+            await self.world.call("POST", f"{HOST}/ready")
         await self.wait()
         if await self.leftovers():
             await self.post("repair")

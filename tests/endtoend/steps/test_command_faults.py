@@ -170,6 +170,8 @@ def cases():
             yield kind, Random(f"{kind} {SEED}").choice(FAULTS), DRAWN
     if not ends:
         yield "replacement", "after", 2  # In its lock-out, after the installation. A retry would skip that.
+        yield "addition", "hang", 35  # After its join, so it cannot be added again.
+        yield "addition", "before", 39  # After the removal of its temporary key, so no retry can log in.
 
 
 @pytest.mark.parametrize(("kind", "fault", "number"), list(cases()))
