@@ -74,7 +74,7 @@ class OnlyNode(Scenario):
             await self.post("rejoin")
         elif host["state"] == "failed" and self.machine.wipes():
             await self.world.power_off(self.machine)
-            await self.post("replace", {"old_system_is_off": True})
+            await self.post("replace", {"old_system_is_off": True, "all_nodes_are_off": True})
             self.is_dead = True
         elif host["state"] == "failed":
             await self.world.call("POST", f"{HOST}/ready")
