@@ -70,6 +70,9 @@ async def _match(context: Context) -> str:
         message = f"provd could not compare the packages of {context.node} with those of the cluster: {exc}"
         if context.owes(MATCH_VERSIONS.name):  # apt may have left a system that must not restart or join.
             raise UpdateFailed(message) from exc
+        if context.revival is not None:  # A repair has no other node to compare it with.
+            wanted, _ = await _read_wanted(context)
+            await record_lags(context, [Lag(name, "", version) for name, version in wanted.items()])
         raise context.incomplete(Event.UPDATE_NOTE, message) from exc
 
 
@@ -133,9 +136,8 @@ async def _read_wanted(context: Context) -> tuple[Versions, list[str]]:
         plan = await context.restore_plan()
         saved = installed(plan.old) if plan is not None else {}
         return newest([{name: one.version for name, one in saved.items() if one.version}]), []
-    is_alone = not context.has_temporary_key and not context.witness
-    if is_alone and (missed := context.fleet.store.read(partial(_missed, context))):
-        return missed, []
+    if not context.has_temporary_key and not context.witness:
+        return context.fleet.store.read(partial(_missed, context)), []
     found, unread = [], {}
     for node in (await _read_cluster(context)).without_node(context.node).nodes:
         if not node.online:
