@@ -74,7 +74,8 @@ class OnlyNode(Scenario):
             await self.post("rejoin")
         elif host["state"] == "failed" and self.machine.wipes():
             await self.world.power_off(self.machine)
-            await self.post("replace", {"old_system_is_off": True, "all_nodes_are_off": True})
+            consent = {"old_system_is_off": True, "all_nodes_are_off": True}
+            await self.post("replace", {**consent, "disks": ["S6B0NX000103"], "force": ["disks"]})
             self.is_dead = True
         elif host["state"] == "failed":
             await self.world.call("POST", f"{HOST}/ready")
