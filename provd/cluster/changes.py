@@ -159,11 +159,9 @@ class ClusterAdmin:
         member, ha_reply = await self._connection.reader(avoid={self.witness_avoids(name)})
         return await read_fencing(member, name, ha_reply)
 
-    async def services_on(
-        self, name: str, password: Secret | None, *, avoid: str | None = None
-    ) -> list[HaService]:
-        """By default, another member answers."""
-        services = await self.services(password, avoid=name if avoid is None else avoid)
+    async def services_on(self, name: str, password: Secret | None) -> list[HaService]:
+        """Return the HA services of a node. Another member answers, if there is one."""
+        services = await self.services(password, avoid=self.witness_avoids(name))
         return [service for service in services if service.node.lower() == name.lower()]
 
     async def services(self, password: Secret | None, *, avoid: str = "") -> Sequence[HaService]:

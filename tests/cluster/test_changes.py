@@ -79,6 +79,15 @@ async def test_lists_the_ha_services_of_a_node(lab: Lab) -> None:
     assert await lab.admin.services_on("pve2", PASSWORD) == []
 
 
+async def test_the_only_node_lists_its_own_ha_services(tmp_path):
+    async with open_admin(tmp_path, 1) as lab:
+        with lab.cluster.edit() as state:
+            state.guests.append(Guest(vmid=100, node="pve1"))
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve1"))
+        await lab.admin.cluster(None)
+        assert [service.sid for service in await lab.admin.services_on("pve1", None)] == ["vm:100"]
+
+
 async def test_reads_a_file_of_any_member(lab: Lab) -> None:
     """Also one that is larger than the output of a command may be."""
     content = bytes(range(256)) * 5000

@@ -39,7 +39,7 @@ def _plan(context: Context) -> SitOut:
 async def _set_aside(context: Context) -> str:
     """HA would also recover a stopped service of a node that is gone, and leave its disks behind."""
     vmids = {one.vmid for one in _plan(context).guests or ()}
-    found = await context.services.admin.services_on(context.node, None, avoid=context.witness)
+    found = await context.services.admin.services_on(context.node, None)
     sids = [one.sid for one in found if one.vmid in vmids and one.state not in ("disabled", "ignored")]
     return await shutdown.take_from_ha(context, sids)
 

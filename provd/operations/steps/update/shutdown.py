@@ -51,7 +51,7 @@ async def owe_start(context: Context, vmids: frozenset[int]) -> frozenset[int]:
 
 async def _leave_ha(context: Context) -> str:
     staying = {one.vmid for one in await context.services.gate.guests_to_shut_down(context)}
-    services = await context.services.admin.services_on(context.node, None, avoid=context.witness)
+    services = await context.services.admin.services_on(context.node, None)
     return await take_from_ha(context, [one.sid for one in services if one.vmid in staying and not one.stays])
 
 
