@@ -67,13 +67,14 @@ async def _match(context: Context) -> str:
     try:
         return await _catch_up(context)
     except ClusterFailed as exc:
-        message = f"provd could not compare the packages of {context.node} with those of the cluster: {exc}"
-        if context.owes(MATCH_VERSIONS.name):  # apt may have left a system that must not restart or join.
-            raise UpdateFailed(message) from exc
-        if context.revival is not None:  # A repair has no other node to compare it with.
-            wanted, _ = await _read_wanted(context)
-            await record_lags(context, [Lag(name, "", version) for name, version in wanted.items()])
-        raise context.incomplete(Event.UPDATE_NOTE, message) from exc
+        error = exc
+    message = f"provd could not compare the packages of {context.node} with those of the cluster: {error}"
+    if context.owes(MATCH_VERSIONS.name):  # apt may have left a system that must not restart or join.
+        raise UpdateFailed(message) from error
+    if context.revival is not None:  # A repair has no other node to compare it with.
+        wanted, _ = await _read_wanted(context)
+        await record_lags(context, [Lag(name, "", version) for name, version in wanted.items()])
+    raise context.incomplete(Event.UPDATE_NOTE, message) from error
 
 
 async def _catch_up(context: Context) -> str:
