@@ -19,13 +19,14 @@ from provd.domain.activity import Event, Level
 from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.migration import Migrations
 from provd.domain.cluster.placement import Placement, Refusals, Way, plan_return
-from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, SshFailed
+from provd.domain.errors import ClusterFailed, DeadlinePassed, HostKeyMismatch, Incomplete, SshFailed
 from provd.domain.operations import Guests
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.store import hosts, leftovers
 from provd.store.database import Db
 from provd.system.polling import Pauses
+from provd.system.ssh import AuthRefused
 
 POLL_SECONDS = 1.0
 
@@ -243,6 +244,8 @@ class GuestMigration:
                 if done.exit_status != 0:
                     return errors_in(done.stdout) or f"exit status {done.exit_status}"
                 return "" if await self._moves(context, guest) else "HA did not migrate it"
+        except (AuthRefused, HostKeyMismatch) as exc:
+            raise _not_migrated(guest, str(exc)) from exc
         except SshFailed as exc:
             advice = f"Try again when {guest.node} answers. If it is dead, rescue its guests first."
             raise _not_migrated(guest, str(exc), advice) from exc
