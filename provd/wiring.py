@@ -377,7 +377,9 @@ async def open_parts(config: Config, environ: Mapping[str, str]) -> AsyncIterato
                 selftest_machines=selftest_machines,
                 pending_updates=pending_updates,
                 restart_previews=RestartPreviews(member_checks.preview, fleet.page_signal.notify),
-                ready_marker=ReadyMarker(access=access, fleet=fleet, survey=connection.survey),
+                ready_marker=ReadyMarker(
+                    access=access, fleet=fleet, inventory=config.infrastructure, survey=connection.survey
+                ),
                 cluster_creator=creator,
                 cluster_connector=connector,
                 recovery=recovery,

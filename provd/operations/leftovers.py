@@ -1,9 +1,12 @@
 """When provd stops to track what an operation has left behind."""
 
+from collections.abc import Iterable
+
 from provd.domain.activity import Event, NewActivity
 from provd.domain.errors import Conflict, NotFound
 from provd.domain.hosts import HostId
 from provd.domain.lifecycle import State
+from provd.domain.steps import StepRow
 from provd.operations.kinds.registry import KINDS
 from provd.store import hosts, leftovers, operations
 from provd.store.cluster import snapshots
@@ -18,6 +21,13 @@ def unpin_if_restored(db: Db, host_id: HostId) -> None:
     works = any(host.state in (State.READY, State.REGISTERED) for host in hosts.some(db, [host_id]))
     if works and not RESTORING & leftovers.steps(db, host_id):
         snapshots.unpin(db, host_id)
+
+
+def list_not_done(db: Db, host_id: HostId, rows: Iterable[StepRow]) -> None:
+    """List these steps as unfinished, unless they are listed already."""
+    for row in rows:
+        if row.name not in leftovers.steps(db, host_id):
+            leftovers.put_failure(db, host_id, row.name, f"“{row.title}” was not completed.")
 
 
 def dismiss(change: Change, host_id: HostId, step: str, by: str) -> None:

@@ -5,12 +5,17 @@ from collections.abc import Awaitable, Callable
 from attrs import frozen
 
 from provd.cluster.access import ClusterAccess
+from provd.config.provisioning import InfrastructureSection
 from provd.domain.cluster.cluster import Survey
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import Fact, State
-from provd.operations.leftovers import unpin_if_restored
-from provd.store import hosts, operations
+from provd.domain.operations import Outcome
+from provd.operations import inventory_outbox
+from provd.operations.kinds.repair import REPAIRS
+from provd.operations.leftovers import list_not_done, unpin_if_restored
+from provd.operations.steps.join import FINISH_JOIN, has_joined
+from provd.store import hosts, operations, steps
 from provd.store.host_changes import Change, Fleet
 
 
@@ -18,6 +23,7 @@ from provd.store.host_changes import Change, Fleet
 class ReadyMarker:
     access: ClusterAccess
     fleet: Fleet
+    inventory: InfrastructureSection
     survey: Callable[[], Awaitable[Survey]]
 
     async def mark(self, host_id: HostId, by: str) -> Host:
@@ -31,10 +37,22 @@ class ReadyMarker:
                 raise Conflict(busy)
             must_be_failed(host)
             host = change.fact(host_id, Fact.MARKED_READY, f"marked as ready by {by}; {evidence}")
+            if has_joined(change.db, host_id):
+                self._take_over_rest(change, host)
             unpin_if_restored(change.db, host_id)
             return host
 
         return await self.fleet.change(write)
+
+    def _take_over_rest(self, change: Change, host: Host) -> None:
+        """Leave the steps after the join to a repair, and register the host in the inventory."""
+        if (last := steps.last_planned(change.db, host.id, FINISH_JOIN.name)) is None:
+            return
+        if (operation := operations.get(change.db, last)).outcome is not Outcome.DONE:
+            repairs = {step.name for step in REPAIRS}
+            rest = [row for row in steps.not_done(change.db, last) if row.name in repairs]
+            list_not_done(change.db, host.id, rest)
+            inventory_outbox.put(change, self.inventory, host, operation)
 
     async def _evidence(self, host: Host) -> str:
         if not self.access.joins(host):
@@ -47,7 +65,7 @@ class ReadyMarker:
         if node is None or not node.online:
             advice = "start it and try again. If it is dead, replace it"
             if node is None:
-                advice = "it is not listed there. Repeat its rebuild or replacement"
+                advice = "it is not listed there. Repeat its rebuild or replacement, or install and add it"
             raise Conflict(f"{host.hostname} is not online in the cluster: {advice}")
         return "it is online in the cluster"
 

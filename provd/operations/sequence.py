@@ -16,7 +16,7 @@ from provd.domain.hosts import Host
 from provd.domain.operations import Kind, Operation, OperationOptions, Outcome
 from provd.domain.steps import StepRow
 from provd.operations.kinds.registry import KINDS
-from provd.operations.leftovers import unpin_if_restored
+from provd.operations.leftovers import list_not_done, unpin_if_restored
 from provd.operations.old_state.catch_up import note_departure, note_moved_guests
 from provd.operations.old_state.comparison import require_current
 from provd.operations.old_state.copy_first import copy_first
@@ -126,9 +126,7 @@ class Sequencer:
         assert operation.host_id is not None, "a host with an operation is not removed"
         host = hosts.get(change.db, operation.host_id)
         self.services.passwords.forget(operation.id)
-        for row in steps.not_done(change.db, operation.id):
-            if row.name not in leftovers.steps(change.db, host.id):
-                leftovers.put_failure(change.db, host.id, row.name, f"“{row.title}” was not completed.")
+        list_not_done(change.db, host.id, steps.not_done(change.db, operation.id))
         KINDS[operation.kind].on_success(self.services, change, host, operation)
         unpin_if_restored(change.db, host.id)
 

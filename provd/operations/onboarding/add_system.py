@@ -29,6 +29,7 @@ from provd.store import hosts
 from provd.store.cluster import member_machines, snapshots
 from provd.store.database import Db, Store, now
 from provd.store.host_changes import Change
+from provd.store.machines import hand_installed
 
 UNREGISTERED = HostId(0)
 
@@ -138,7 +139,8 @@ def _unused_host(db: Db, target: Target) -> Host | None:
     """Raises `Conflict` if the machine is or was a node."""
     found = hosts.find_by_mac(db, [one.mac for one in target.system.machine.links])
     for host in found:
-        if host.state is State.FAILED and has_joined(db, host.id) and target.fresh.name == host.hostname:
+        is_same_system = target.system.machine_id in hand_installed.unfinished(db, host.id)
+        if is_same_system and host.state is State.FAILED and has_joined(db, host.id):
             raise Conflict(f"{host.hostname} has already joined the cluster.", advice=[MARK_AS_READY])
         was_node = snapshots.latest(db, host.id) is not None or member_machines.is_member(db, host)
         if was_node or host.state is State.READY:

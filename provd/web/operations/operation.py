@@ -15,7 +15,7 @@ from provd.web.hosts.host_views import delay_of, needs_password, one_host
 from provd.web.hosts.machine_questions import questions
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import activity_view, operation_view
-from provd.web.operations.operation_status import progress
+from provd.web.operations.operation_status import progress, was_added
 from provd.web.operations.wipe import certificate_of
 from provd.web.rendering import Pages
 
@@ -42,6 +42,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return page.draw(
             **progress(parts, operation),
             operation=operation_view(operation),
+            was_added=was_added(parts, operation),
             update_result=read(lambda db: update_results.of(db, operation.id))
             if operation.kind in RECORDED_KINDS and not operation.active
             else None,

@@ -12,7 +12,8 @@ import trio
 
 from endtoend.canary import Evidence
 from endtoend.inventory import TOKEN, TYPE_ID, Inventory, new_inventory, plain, use_inventory
-from endtoend.world import World
+from endtoend.steps import faults
+from endtoend.world import World, patch_daemons
 from provd.domain.activity import Event
 from provd.store.retry import FIRST_DELAY
 from timeouts import TIMEOUT
@@ -40,6 +41,22 @@ async def test_a_ready_host_is_registered_once(world: World) -> None:
         "mac": machine.mac,
         "server_type_id": TYPE_ID,
     }
+
+
+async def test_a_host_that_is_marked_as_ready_after_its_join_is_registered(world, tmp_path, monkeypatch):
+    (orders := tmp_path / "faults").mkdir()
+    (orders / "finish_join").write_text("fail before")
+    patch_daemons(monkeypatch, faults.install, orders)
+    inventory = new_inventory()
+    use_inventory(world, inventory, nuc=TYPE_ID)
+    async with inventory.up():
+        await world.start()
+        host, operation = await world.whole_rebuild(world.machine())
+        assert (host["state"], inventory.received) == ("failed", [])
+        await world.call("POST", f"/api/hosts/{host['id']}/ready")
+        await world.reported(operation, Event.INVENTORY_TOLD)
+    assert [request.server["hostname"] for request in inventory.received] == ["nuc1"]
+    assert ("finish_profile",) in world.rows("SELECT step FROM leftovers")
 
 
 async def test_registers_the_host_when_the_inventory_is_back(world: World) -> None:

@@ -16,9 +16,13 @@ class Addition(Scenario):
         self.onto = await self.world.install_by_hand(self.machine, NAME)
 
     async def start(self):
+        await self.add(expect=202)
+
+    async def add(self, expect):
         address = PveRoot(self.machine.root).read().ip
         request = {"onto": await self.world.with_fingerprint(self.onto | {"address": address})}
-        await self.world.call("POST", "/api/fresh-system/join", request | {"server_type": "nuc"}, expect=202)
+        request["server_type"] = "nuc"
+        return await self.world.call("POST", "/api/fresh-system/join", request, expect=expect)
 
     async def advice(self):
         return (await self.world.client.get("/api/health")).text
@@ -28,6 +32,8 @@ class Addition(Scenario):
         if host["retry_until"]:
             await self.post("rejoin")
         elif host["state"] != "ready" and "Mark as ready" in await self.advice():
+            assert "Mark it as ready" in (await self.world.client.get("/ops/1")).text
+            assert "has already joined" in (await self.add(expect=409))["detail"]
             await self.world.call("POST", f"{HOST}/ready")
         elif host["state"] != "ready":
             await self.start()
@@ -37,6 +43,7 @@ class Addition(Scenario):
             await self.wait()
         assert ((await self.host())["state"], await self.leftovers()) == ("ready", {})
         assert self.world.member_states() == {"pve1": True, NAME: True}
+        assert self.world.rows("SELECT 1 FROM steps WHERE name = 'finish_profile' AND outcome = 'done'")
 
 
 class OnlyNode(Scenario):
