@@ -19,7 +19,7 @@ from collections.abc import AsyncIterator, Callable, Collection
 from contextlib import asynccontextmanager, suppress
 from importlib import import_module
 from io import StringIO
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import trio
 from attrs import define, field
@@ -154,7 +154,7 @@ class ParamikoSession(Session):
         # A command may end without reading its input. A lost connection is detected when reading.
         with suppress(OSError, EOFError):
             channel.sendall(stdin)
-            channel.shutdown_write()
+            end_input(channel)
         channel.settimeout(0.0)
         return channel
 
@@ -321,7 +321,7 @@ class ChannelOutput:
             self._stdin = self._stdin[channel.send(bytes(self._stdin[:CHUNK])) :]
         if self._stdin is not None and not self._stdin:
             self._stdin = None
-            channel.shutdown_write()
+            end_input(channel)
         while channel.recv_stderr_ready() and len(self._stderr) <= OUTPUT_LIMIT:
             self._stderr += channel.recv_stderr(CHUNK)
         # paramiko accepts more than the window.
@@ -364,6 +364,18 @@ async def dial(address: str, port: int, peer: str) -> socket.socket:
     ):
         sock.setsockopt(level, option, value)
     return sock
+
+
+def end_input(channel: "paramiko.Channel") -> None:
+    """Send the end of a command's input. Blocks: call in a worker thread.
+
+    `shutdown_write` releases the lock first. If the command ends at that moment, paramiko's thread closes the
+    channel before the message is sent, and sshd drops the connection because it knows no such channel.
+    """
+    internals: Any = channel
+    with channel.lock:
+        if (message := internals._send_eof()) is not None:
+            internals.transport._send_user_message(message)
 
 
 def close_quietly(channel: "paramiko.Channel") -> None:

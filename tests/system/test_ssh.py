@@ -13,6 +13,7 @@ from contextlib import AbstractAsyncContextManager, asynccontextmanager
 from pathlib import Path
 from typing import Any
 
+import paramiko
 import pytest
 import trio
 from attrs import frozen
@@ -170,6 +171,24 @@ async def test_one_session_runs_many_commands(sshd: Sshd) -> None:
             for word in ("two", "three", "four"):
                 nursery.start_soon(ask, word)
     assert sorted(answers) == ["four\n", "one\n", "three\n", "two\n"]
+
+
+async def test_the_end_of_input_never_follows_the_close_of_its_channel(sshd, monkeypatch):
+    """Its thread is held until sshd has forgotten the channel, or it is clear that this cannot happen."""
+    send, is_closed = paramiko.Transport._send_user_message, threading.Event()
+
+    def send_late(transport, message):
+        kind = message.asbytes()[0]
+        is_eof = kind == paramiko.common.MSG_CHANNEL_EOF and threading.current_thread() is not transport
+        if is_eof and is_closed.wait(1):
+            transport.global_request("keepalive@openssh.com")
+        send(transport, message)
+        if kind == paramiko.common.MSG_CHANNEL_CLOSE:
+            is_closed.set()
+
+    monkeypatch.setattr(paramiko.Transport, "_send_user_message", send_late)
+    async with sshd.connect() as session:
+        assert [(await session.run(command)).exit_status for command in ("sleep 0.1", "true")] == [0, 0]
 
 
 @pytest.mark.parametrize("size", [0, 1, 700_000])
