@@ -300,7 +300,7 @@ async def test_the_only_member_survives_a_hanging_join_without_provd(scene, monk
     assert not watchdog_resets(scene.lab.cluster.history(), math.inf)
     scene.faults(udp_blocked=False)
     await scene.join()
-    assert scene.lab.cluster.read().expected_votes == 1 + votes
+    assert scene.lab.cluster.read().expected_votes == 2
     assert not (scene.lab.cluster.machine_root("pve1") / "run/provd-quorum-guard/pid").exists()
 
 
@@ -330,7 +330,7 @@ async def test_the_guard_beside_a_leaving_host_with_quorum_alone_needs_its_coros
 
 @pytest.mark.parametrize("scene", [(1, True)], indirect=True)
 async def test_a_host_with_a_majority_says_that_it_has_not_connected(scene, monkeypatch):
-    monkeypatch.setattr(type(scene.context), "membership", Membership(votes=2))
+    monkeypatch.setattr(type(scene.context), "membership", Membership(votes=2, keep_entry=True))
     monkeypatch.setattr(commands, "start_command", partial(commands.start_command, sync_seconds=0))
     scene.faults(udp_blocked=True)
     with pytest.raises(JoinFailed, match="corosync did not connect"):
