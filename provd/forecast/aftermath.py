@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
+from functools import cached_property
 from pathlib import PurePosixPath
 from typing import Self
 
@@ -16,7 +17,7 @@ from provd.cluster.storage.survival import Loss, Survival, survives
 from provd.domain.cluster.fates import Place
 from provd.domain.forecast.marks import EXCLUDE_PATH
 from provd.domain.forecast.result import Failure, GuestForecast, Origin, VolumeForecast, Way
-from provd.forecast.assumption import Death
+from provd.forecast.assumption import AssumedOutage, Death
 from provd.forecast.equipment import volumes_at
 from provd.preflight.replacement.guests import FateReader, Located
 from provd.preflight.replacement.witnesses import ClusterView, NoAnswer
@@ -58,11 +59,15 @@ class Aftermath(FateReader):
         assumed = evolve(
             death.today,
             view=view if way is Way.RESCUE else evolve(view, cluster=death.survey.cluster),
-            outage=death.outage(() if way is Way.BY_HAND else death.stricken.keys() - back),
+            down=() if way is Way.BY_HAND else death.stricken.keys() - back,
             is_rescue=way is Way.RESCUE,
         )
-        inherited = {field.name.lstrip("_"): getattr(assumed, field.name) for field in fields(FateReader)}
+        inherited = {field.name: getattr(assumed, field.name) for field in fields(FateReader)}
         return cls(**inherited, death=death, failure=failure, way=way, known=known)
+
+    @cached_property
+    def outage(self) -> AssumedOutage:
+        return self.death.outage(self.down)
 
     @property
     def layout(self) -> ClusterLayout:

@@ -109,7 +109,7 @@ class Forecaster:
                 servers = known_servers(
                     reader.servers, (), reader.storages.values(), member.name, dead.settings
                 )
-                reader = evolve(reader, outage=evolve(reader.outage, servers=servers))
+                reader = evolve(reader, servers=servers)
             return await self._of_node(host, Death(survey=survey, today=reader, guests=guests), own)
         except (ClusterFailed, SshFailed, ProfileFailed, NotFound) as exc:
             return NodeForecast(node=member.name, at=survey.at, problem=str(exc))

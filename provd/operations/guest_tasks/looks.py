@@ -18,7 +18,7 @@ from provd.operations.guest_tasks.task_list import record
 from provd.operations.steps.context import Context
 from provd.preflight.replacement.collect import dead_node
 from provd.preflight.replacement.guests import FateReader
-from provd.preflight.replacement.outage import Outage
+from provd.preflight.replacement.outage import stopped_servers
 from provd.preflight.replacement.witnesses import AT_ONCE, ClusterView, NoAnswer, Witnesses, run_on
 from provd.system.ssh import Completed
 
@@ -73,14 +73,13 @@ class Looks:
             raise ClusterFailed(guests.reason)
         if not guests:
             raise ClusterFailed("the cluster does not have its configuration")
-        servers = self.first.servers
-        outage = Outage(servers) if has_arrived else await Outage.read(witnesses, view, servers, guests)
+        down = () if has_arrived else await stopped_servers(witnesses, view, self.first.servers, guests)
         reader = evolve(
             self.first,
             witnesses=witnesses,
             view=view,
             vmids=vmids,
-            outage=outage,
+            down=down,
             is_rescue=bool(order.target),
             opened=context.services.rescue_reader.remembered(context.host).opened if order.target else {},
         )

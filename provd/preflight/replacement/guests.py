@@ -33,7 +33,7 @@ from provd.preflight.replacement.backup_search import with_backup
 from provd.preflight.replacement.detaching import with_way_to_detach
 from provd.preflight.replacement.inquiry import Inquiry
 from provd.preflight.replacement.missing_paths import missing_paths
-from provd.preflight.replacement.outage import Outage, known_servers
+from provd.preflight.replacement.outage import known_servers, stopped_servers
 from provd.preflight.replacement.places import DeadNode
 from provd.preflight.replacement.room import missing_at_home
 from provd.preflight.replacement.strays import with_way_home
@@ -101,7 +101,8 @@ class FateReader(Inquiry):
             dead=dead or DeadNode(),
             storages=storages,
             vmids=vmids,
-            outage=await Outage.read(witnesses, view, servers, guests),
+            servers=servers,
+            down=await stopped_servers(witnesses, view, servers, guests),
         )
 
     async def fate(self, guest: StoredGuest, backup: str = "") -> GuestFate:

@@ -1,9 +1,9 @@
 """What all questions about the guests of one dead member have in common."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from functools import cached_property
 
-from attrs import Factory, evolve, frozen
+from attrs import Factory, frozen
 
 from provd.cluster.replace import backups
 from provd.cluster.replace.remains import StorageDefinition, StoredGuest
@@ -28,18 +28,16 @@ class Inquiry:
     """What is known about the old system of `node`. It only counts while that is offline."""
     storages: Mapping[str, StorageDefinition]
     vmids: tuple[int, ...]
-    _outage: Outage
+    servers: Servers
+    down: Collection[int]
+    """The guests that are known not to run."""
     is_rescue: bool = False
     """The guests may come up on any member that runs."""
     opened: dict[backups.ListedBackup, backups.BackupContent] = Factory(dict)
 
-    @property
-    def servers(self) -> Servers:
-        return self._outage.servers
-
     @cached_property
     def outage(self) -> Outage:
-        return evolve(self._outage, layout=self.layout)
+        return Outage(self.servers, self.down, self.layout)
 
     @cached_property
     def layout(self) -> ClusterLayout:

@@ -1,7 +1,6 @@
 """Which storages have died with a guest. A question to one of them would hang."""
 
 from collections.abc import Collection, Iterable, Sequence
-from typing import Self
 
 from attrs import Factory, evolve, frozen
 
@@ -38,6 +37,27 @@ def _unlisted(guest: StoredGuest) -> Guest:
     return Guest(vmid=guest.vmid, kind=guest.kind, node=guest.node, name=guest.name, status="unknown")
 
 
+async def stopped_servers(
+    witnesses: Witnesses, view: ClusterView, servers: Servers, stored: Sequence[StoredGuest]
+) -> frozenset[int]:
+    """Return the guests that are servers, and are known not to run.
+
+    The cluster lists a start some seconds late, and can still have the status from an old system.
+    """
+
+    async def is_down(guest: Guest) -> bool:
+        if guest.node not in view.online:
+            return True
+        if guest.status == "running":
+            return False
+        return await witnesses.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is False
+
+    every = {one.vmid: one for one in (*view.guests, *map(_unlisted, stored))}
+    asked = [one for one in every.values() if servers.of_guest(one.vmid)]
+    answers = zip(asked, await each(is_down, asked), strict=True)
+    return frozenset(one.vmid for one, answer in answers if answer)
+
+
 @frozen
 class Outage:
     servers: Servers
@@ -45,24 +65,6 @@ class Outage:
     """The servers that are known not to run."""
     layout: ClusterLayout = Factory(ClusterLayout)
     """It shows which shares a node only passes on."""
-
-    @classmethod
-    async def read(
-        cls, witnesses: Witnesses, view: ClusterView, servers: Servers, stored: Sequence[StoredGuest]
-    ) -> Self:
-        """The cluster lists a start some seconds late, and can still have the status from an old system."""
-
-        async def is_down(guest: Guest) -> bool:
-            if guest.node not in view.online:
-                return True
-            if guest.status == "running":
-                return False
-            return await witnesses.ask([guest.node], remains.is_running, guest.kind, guest.vmid) is False
-
-        every = {one.vmid: one for one in (*view.guests, *map(_unlisted, stored))}
-        asked = [one for one in every.values() if servers.of_guest(one.vmid)]
-        answers = zip(asked, await each(is_down, asked), strict=True)
-        return cls(servers, {one.vmid for one, answer in answers if answer})
 
     def why_dead(self, place: str, node: str) -> str:
         """For a storage, a volume or a path. Empty: it may answer. A guess from a name is not enough."""
