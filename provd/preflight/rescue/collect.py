@@ -135,6 +135,7 @@ class RescueReader:
             guests=[evolve(one, task=tasks.get(one.vmid)) for one in guests],
             storages=reader.storages,
             servers=reader.servers,
+            layout=reader.layout,
             offers=offered,
             closed=read(partial(_closed, nodes=view.online)),
             present=present,

@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping, Sequence
 from datetime import datetime
-from functools import cached_property
 
 from attrs import field, frozen
 
@@ -16,7 +15,6 @@ from provd.domain.cluster.fates import GuestFate, GuestRemains
 from provd.domain.cluster.guest_tasks import GuestTask
 from provd.domain.cluster.servers import Servers
 from provd.preflight.replacement.old_machine import SignsOfLife
-from provd.preflight.replacement.places import DeadNode
 
 
 @frozen(kw_only=True)
@@ -40,6 +38,12 @@ class Stranded:
         return self.found.guest
 
 
+@frozen
+class Share:
+    source: str
+    mount_point: str
+
+
 @frozen(kw_only=True)
 class RescueFacts:
     node: str
@@ -50,6 +54,7 @@ class RescueFacts:
     guests: Sequence[Stranded] = ()
     storages: Mapping[str, StorageDefinition] = field(factory=dict)
     servers: Servers = field(factory=Servers)
+    layout: ClusterLayout = field(factory=ClusterLayout)
     offers: Offers = field(factory=Offers)
     closed: Mapping[str, str] = field(factory=dict)
     """Why a running member takes no guest, by its name."""
@@ -66,18 +71,13 @@ class RescueFacts:
     def survivors(self) -> list[str]:
         return [] if isinstance(self.cluster, str) else [one.name for one in self.cluster.nodes if one.online]
 
-    def share_of(self, path: str) -> tuple[str, str] | None:
-        """Return the source and mount point of the share that has this path, if it outlives the dead node."""
-        location = locate_path(path, self.node, self._layout)
+    def share_of(self, path: str) -> Share | None:
+        """Return the share that has this path, if it outlives the dead node."""
+        location = locate_path(path, self.node, self.layout)
         if not location.share or location.is_exported_by(self.node):
             return None
-        mount = self._layout.of(self.node).mounts[location.share]
-        return (mount.source or mount.server, location.share) if mount.server else None
-
-    @cached_property
-    def _layout(self) -> ClusterLayout:
-        members = () if isinstance(self.cluster, str) else self.cluster.nodes
-        return DeadNode().in_cluster("", self.storages, self.servers, members)
+        mount = self.layout.of(self.node).mounts[location.share]
+        return Share(mount.source or mount.server, location.share) if mount.server else None
 
     def is_configured(self, node: str, storage: str) -> bool:
         found = self.storages.get(storage)

@@ -106,7 +106,7 @@ def _option(
 def _lost_data(facts: RescueFacts, one: Stranded, copy: Copy, node: str) -> Iterator[Loss]:
     for volume in one.guest.volumes:
         if volume.key in copy.lacks and volume.is_path and (share := facts.share_of(volume.name)):
-            advice = f"mount {share[0]} at {share[1]} on {node} too"
+            advice = f"mount {share.source} at {share.mount_point} on {node} too"
             yield Loss(volume.key, f"{volume.name} is on a share: {advice}")
         elif volume.key in copy.lacks:
             where = "is not on its storage" if volume.place is Place.ABSENT else f"stays on {facts.node}"

@@ -21,6 +21,7 @@ from provd.domain.errors import Invalid
 from provd.domain.rescue.plan import GuestChoice, RescueRequest
 from provd.preflight.replacement.old_machine import SignsOfLife
 from provd.preflight.replacement.outage import Outage
+from provd.preflight.replacement.places import DeadNode
 from provd.preflight.rescue.decide import decide
 from provd.preflight.rescue.facts import RescueFacts, Stranded
 
@@ -404,7 +405,9 @@ def test_the_data_of_volumes_without_a_limit_counts_once(free, target):
 def test_a_share_only_stays_on_the_dead_node_if_that_has_served_it(host, stays):
     share = Service(role=Role.STORAGE, host=host, path="/mnt/cloud", node="pve3")
     container = guest(100, "rootfs: nas:a", "mp0: /mnt/cloud/files,mp=/data")
-    row = rows(facts(container, servers=Servers(services=(share,))))[100]
+    servers = Servers(services=(share,))
+    layout = DeadNode().in_cluster("", {}, servers, cluster(3, 3).nodes)
+    row = rows(facts(container, servers=servers, layout=layout))[100]
     [loss] = row.losses
     expected = "stays on pve3" if stays else f"is on a share: mount {host} at /mnt/cloud on {row.target} too"
     assert loss.reason == f"/mnt/cloud/files {expected}"
