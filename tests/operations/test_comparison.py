@@ -11,7 +11,7 @@ from provd.cluster.changes import ClusterAdmin
 from provd.cluster.status.member_machines import MemberMachines
 from provd.domain.cluster.baseline import Baseline
 from provd.domain.cluster.cluster import Cluster, Guest, Node
-from provd.domain.cluster.snapshot import NodeFacts
+from provd.domain.cluster.snapshot import Membership, NodeFacts
 from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.lifecycle import State
 from provd.domain.operations import Departure, Kind, OperationOptions, Safeguards, Stage
@@ -148,6 +148,13 @@ async def test_a_join_that_the_record_lacks_is_not_undone(about_to_join, admin, 
     admin.cluster.return_value = cluster
     assert "pve1 stays in the cluster" in await JOIN.undo.do(about_to_join)
     assert (admin.remove_node.called, about_to_join.ssh.open.called) == (False, False)
+
+
+async def test_a_join_that_the_record_lacks_lists_the_votes(about_to_join, admin, monkeypatch):
+    monkeypatch.setattr(Context, "membership", Membership(votes=3))
+    admin.cluster.return_value = ONLINE
+    await JOIN.undo.do(about_to_join)
+    assert about_to_join.owes("restore_votes")
 
 
 async def test_a_member_without_the_temporary_key_is_left_alone(parts, about_to_join, admin):

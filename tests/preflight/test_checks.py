@@ -441,6 +441,10 @@ CASES: list[tuple[str, Facts, Result | str, str]] = [
     ("quorum", lab(2, it=NO_KEY, nodes=nodes(3)[1:]), FINAL, "`pvecm expected 1` and `pvecm delnode pve3`"),
     ("quorum", lab(3, nodes=(*nodes(2), evolve(nodes(3)[2], votes=3))), WARNING, "`pvecm expected 2`"),
     ("quorum", evolve(lab(2, nodes=nodes(3)[1:]), keep_entry=True), FINAL, "`keep_entry`"),
+    *(  # It would join with most of the votes. If it is offline, the owner has lowered the expected votes.
+        ("quorum", evolve(lab(3, nodes=(*nodes(2), majority)), keep_entry=True), FINAL, "`keep_entry`")
+        for majority in (evolve(nodes(3)[2], votes=3, online=online) for online in (True, False))
+    ),
     (
         "quorum",
         lab(2, nodes=nodes(3)[1:], qdevice_votes=2, qdevice_online=False),

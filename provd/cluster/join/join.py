@@ -18,7 +18,7 @@ from provd.cluster.api.member import CertificateChanged, CorosyncFiles, LoginRef
 from provd.cluster.changes import ClusterAdmin
 from provd.cluster.join import commands
 from provd.cluster.join.addresses import add_names, read_addresses, resolve_names
-from provd.cluster.join.rules import fit_links, leftovers, membership_problem, obstacle
+from provd.cluster.join.rules import fit_links, joining_votes, leftovers, membership_problem, obstacle
 from provd.cluster.leave.remove_node import ManualStepNeeded, remove_node
 from provd.cluster.membership_lock import MembershipLock
 from provd.cluster.operation_context import OperationContext
@@ -71,9 +71,8 @@ class ClusterJoin:
         async def reason_to_wait(changing: frozenset[str]) -> str | None:
             cluster = await self._admin.cluster(context.password, avoid=context.operation.hostname)
             off = await self._may_be_off(context)
-            return obstacle(
-                cluster, context.operation.hostname, changing, off, votes=context.membership.votes_to_join
-            )
+            votes = joining_votes(cluster, context.operation.hostname, context.membership)
+            return obstacle(cluster, context.operation.hostname, changing, off, votes=votes)
 
         def begin(change: Change) -> None:
             change.fact(context.host.id, Fact.JOIN_STARTED, "joining the cluster")
@@ -139,7 +138,8 @@ class ClusterJoin:
             # provd was killed after it had added the host to a cluster of one.
             await remove_node(context, self._admin)
             cluster = await self._admin.cluster(context.password, avoid=hostname)
-        if reason := obstacle(cluster, hostname, (), votes=context.membership.votes_to_join):
+        votes = joining_votes(cluster, hostname, context.membership)
+        if reason := obstacle(cluster, hostname, (), votes=votes):
             raise ClusterFailed(reason)
         names = await resolve_names(self._admin, cluster, hostname, context.password)
         links = fit_links(cluster, hostname, addresses, names)
@@ -149,15 +149,14 @@ class ClusterJoin:
         if check.stdout:
             raise JoinFailed(f"{hostname} cannot join: {'; '.join(check.stdout.splitlines())}")
         request = {f"link{number}": str(address) for number, address in links.items()}
-        if (entry := cluster.node(hostname)) is not None:
+        if cluster.node(hostname) is not None:
             request["force"] = "1"
         else:
             nodeid = options.nodeid or context.membership.nodeid
             if nodeid is not None and nodeid not in {node.nodeid for node in cluster.nodes}:
                 request["nodeid"] = str(nodeid)
-            request["votes"] = str(context.membership.votes_to_join)
+            request["votes"] = str(votes)
         await add_names(session, names)
-        votes = entry.votes if entry else context.membership.votes_to_join
         await guard_quorum(context, self._admin, cluster, votes, is_joining=True)
         if not was_added(context):
             chosen = ", ".join(f"{address} on link {number}" for number, address in links.items())

@@ -5,8 +5,15 @@ from collections.abc import Collection, Mapping, Sequence
 from provd.domain.cluster.cluster import Cluster, Node
 from provd.domain.cluster.links import HostAddress, assign, corosync_links, literal
 from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer
+from provd.domain.cluster.snapshot import Membership
 from provd.domain.errors import JoinFailed
 from provd.domain.hosts import IPAddress
+
+
+def joining_votes(cluster: Cluster, hostname: str, membership: Membership) -> int:
+    """Return the votes with which a host joins. An entry that it has already keeps its votes."""
+    entry = cluster.node(hostname)
+    return entry.votes if entry is not None else membership.votes_to_join
 
 
 def obstacle(
@@ -25,7 +32,6 @@ def obstacle(
         )
     changing = ", ".join(sorted(away))
     rest = cluster.with_back(away).without_node(hostname)
-    votes = entry.votes if entry is not None else votes
     match quorum_with_newcomer(cluster, hostname, away, off, votes=votes, keep_entry=False):
         case Quorum.KEPT | Quorum.BRIEFLY_LOST:
             return None

@@ -6,9 +6,17 @@ from ipaddress import ip_address, ip_interface
 import pytest
 from attrs import evolve
 
-from provd.cluster.join.rules import fit_links, has_address, leftovers, membership_problem, obstacle
+from provd.cluster.join.rules import (
+    fit_links,
+    has_address,
+    joining_votes,
+    leftovers,
+    membership_problem,
+    obstacle,
+)
 from provd.domain.cluster.cluster import Cluster, Node
 from provd.domain.cluster.links import host_addresses
+from provd.domain.cluster.snapshot import Membership
 from provd.domain.errors import JoinFailed
 
 
@@ -108,7 +116,9 @@ def test_waits_for_the_operator(lab: Cluster, away: str, votes: int, expected: s
 
 
 def test_an_entry_that_stays_counts_with_the_votes_that_it_has():
-    assert obstacle(cluster("a b", "new"), "new", (), votes=3) is None
+    lab = cluster("a b", "new")
+    votes = joining_votes(lab, "new", Membership(votes=3, keep_entry=True))
+    assert (votes, obstacle(lab, "new", (), votes=votes)) == (1, None)
 
 
 # --- whether it is a member -----------------------------------------------------------------------

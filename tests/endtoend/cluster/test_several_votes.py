@@ -8,6 +8,8 @@ import trio
 from deploy.lab.cluster.history import WATCHDOG_SECONDS
 from deploy.lab.cluster.membership import set_votes
 from endtoend.cluster.test_members import cluster_with
+from endtoend.steps.faults import install
+from endtoend.world import patch_daemons
 from provd.domain.activity import Event
 
 pytestmark = pytest.mark.simulated
@@ -55,6 +57,19 @@ async def test_votes_that_did_not_come_back_are_listed_and_come_with_the_next_op
         world.set_faults(lock_busy=False)
         started = await world.call("POST", f"/api/hosts/{host['id']}/{next_operation}", {}, expect=202)
         assert (await world.until_over(started))["outcome"] == "done", await world.messages(started)
+        assert (votes(world), world.rows("SELECT step FROM leftovers")) == ({"pve1": 1, "pve2": 2}, [])
+
+
+async def test_a_second_rebuild_that_ends_early_keeps_the_record_of_the_votes(tmp_path, monkeypatch):
+    (faults := tmp_path / "faults").mkdir()
+    patch_daemons(monkeypatch, install, faults)
+    async with joining(tmp_path / "lab") as (world, _, host, operation):
+        world.set_faults(lock_busy=True)
+        await world.until_over(operation)
+        world.set_faults(lock_busy=False)
+        (faults / "snapshot").write_text("fail after")
+        assert (await world.until_over(await world.rebuild(host)))["outcome"] == "failed"
+        await world.until_over(await world.call("POST", f"/api/hosts/{host['id']}/repair", {}, expect=202))
         assert (votes(world), world.rows("SELECT step FROM leftovers")) == ({"pve1": 1, "pve2": 2}, [])
 
 
