@@ -250,6 +250,18 @@ async def test_a_replica_that_ha_starts_while_provd_is_down_is_named(lab, home, 
     assert [effect.guests for effect in stops if effect.name == "unwatched replica"] == [(NAS,)] * is_named
 
 
+@pytest.mark.parametrize(("home", "advice"), [("pve1", "Replicate it"), ("pve3", "Run provd outside")])
+async def test_more_replicas_are_only_advised_if_provd_can_protect_the_old_volume(lab, home, advice):  # noqa: F811
+    lab.guest(NAS, on="tank")
+    lab.replicate(NAS, 1)
+    lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
+    service = HaService(sid=f"ct:{NAS}", node="pve3", state="started")
+    lab.survey = evolve(lab.survey, ha_services=(service,), ha_rules=())
+    lab.own = evolve(lab.own, guest=evolve(OWN, node=home))
+    [effect] = [effect for effect in (await lab.look()).scenarios[0].stops if effect.name == "ha replica"]
+    assert effect.advice.startswith(advice)
+
+
 async def test_a_new_daemon_has_neither_copies_nor_targets(parts):  # noqa: F811
     own = await read_own_facts(parts.recovery.copies, Witnesses(Mock()), ["pve1"])
     assert (own.makes_copies, own.copies, own.targets, own.heartbeat) == (False, (), {}, None)

@@ -1,6 +1,6 @@
 """Derives from the fates of the guests what else stops."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from provd.domain.forecast.result import Effect, GuestForecast, Origin, Severity, Way
 from provd.domain.hosts import Host
@@ -9,7 +9,7 @@ from provd.forecast.assumption import Death
 from provd.forecast.stops.alarm import of_alarm
 from provd.forecast.stops.downtime import Downtime
 from provd.forecast.stops.hidden import of_hidden_servers
-from provd.forecast.stops.itself import of_provd, of_unwatched_replicas
+from provd.forecast.stops.itself import OUTLIVE_THE_NODE, of_provd, of_unwatched_replicas
 from provd.forecast.stops.network import of_download, of_network
 from provd.forecast.stops.own_facts import OwnFacts
 from provd.preflight.protection import runs_provd
@@ -23,18 +23,8 @@ def what_else_stops(
     assert cluster is not None, "a node is in a cluster"
     restarted = _restarted(death, guests)
     from_replicas = [vmid for vmid in restarted if guests[vmid].origin is Origin.REPLICA]
-    if astray := tuple(one for one in sorted(restarted) if _may_miss_replica(death, guests[one])):
-        restarted = restarted.difference(astray)
-        names = listed([guests[one].label for one in astray])
-        yield Effect(
-            name="ha replica",
-            severity=Severity.NOTE,
-            message=f"HA can choose a node without a replica for {names}. "
-            "Such a guest stays off until a rescue.",
-            advice="Replicate it to each other node, or keep it on the nodes with a replica under "
-            "Datacenter > HA in Proxmox VE.",
-            guests=astray,
-        )
+    astray = tuple(one for one in sorted(restarted) if _may_miss_replica(death, guests[one]))
+    restarted = restarted.difference(astray)
     downtime = Downtime(
         node=death.node,
         addresses=death.today.dead.addresses,
@@ -45,12 +35,30 @@ def what_else_stops(
         saved=frozenset(vmid for vmid, one in guests.items() if one.way is not Way.NONE),
         runs_provd=runs_provd(host),
     )
+    if astray:
+        yield _of_missed_replicas(own, downtime, [guests[vmid] for vmid in astray])
     yield from of_network(downtime)
     yield from _of_downloads(death, downtime, guests)
     yield from of_hidden_servers(downtime, guests.values())
     yield from of_provd(own, downtime)
     yield from of_unwatched_replicas(own, downtime, from_replicas)
     yield from of_alarm(own, downtime)
+
+
+def _of_missed_replicas(own: OwnFacts, downtime: Downtime, guests: Sequence[GuestForecast]) -> Effect:
+    """Return that HA can miss these replicas. Only a running provd makes it safe that HA finds them."""
+    advice = (
+        "Replicate it to each other node, or keep it on the nodes with a replica under "
+        "Datacenter > HA in Proxmox VE."
+    )
+    return Effect(
+        name="ha replica",
+        severity=Severity.NOTE,
+        message=f"HA can choose a node without a replica for {listed([guest.label for guest in guests])}. "
+        "Such a guest stays off until a rescue.",
+        advice=OUTLIVE_THE_NODE if own.stops_in(downtime) else advice,
+        guests=tuple(guest.vmid for guest in guests),
+    )
 
 
 def _of_downloads(death: Death, downtime: Downtime, guests: Mapping[int, GuestForecast]) -> Iterator[Effect]:
