@@ -31,7 +31,7 @@ from provd.operations.steps.farewell import move
 from provd.operations.steps.servers import internet, order
 from provd.operations.steps.sit_out import bring_back
 from provd.operations.steps.step import Step
-from provd.operations.steps.update import fencing, shutdown, verify
+from provd.operations.steps.update import fencing, reboot, restart, shutdown, verify
 from provd.store import leftovers
 from provd.store.host_changes import Change
 
@@ -72,6 +72,8 @@ REPAIRS = tuple(order.with_servers(_STEPS, after=versions.MATCH_VERSIONS))
 
 _CHANGE_THE_BOOT = (restore.PACKAGES, restore.FILES, set_up.PROFILE, versions.MATCH_VERSIONS)
 
+_NEED_A_RESTART = (restart.DECIDE_RESTART, reboot.WAIT_FOR_BOOT, reboot.CHECK_KERNEL)
+
 NEEDS_KEY = (
     "provd can only log in to nodes of the cluster, with its own SSH key. `provd cluster connect` creates it"
 )
@@ -80,11 +82,23 @@ NEEDS_KEY = (
 def why_no_repair(access: ClusterAccess, host: Host, owed: frozenset[str]) -> str:
     """Empty: a repair can start."""
     if not any(step.name in owed for step in REPAIRS):
-        return f"{host.hostname} has no unfinished step that provd can repair"
+        return f"{host.hostname} has no unfinished step that provd can repair{_other_way(host, owed)}"
     if host.state is State.FAILED:
         first = "retry from join" if host.retry_until is not None else "rebuild or replace it"
         return f"{host.hostname} has failed: {first}, which also resolves this. If it works, mark it as ready"
     return "" if access.joins(host) and access.credentials.key is not None else NEEDS_KEY
+
+
+def _other_way(host: Host, owed: frozenset[str]) -> str:
+    """Return the end of a refusal that says how to resolve these steps without a repair."""
+    if not owed:
+        return ""
+    if step := next((step.name for step in _NEED_A_RESTART if step.name in owed), None):
+        return (
+            f". Correct the cause, and run `provd host restart {host.hostname}`. "
+            f"To do without that restart, run `provd host unfinished {host.hostname} --dismiss {step}`"
+        )
+    return ". Each step says what it waits for"
 
 
 def _start_profile(

@@ -434,8 +434,13 @@ class Restart(Update):
 
     async def recover(self):
         await self.until_up()
-        if await self.leftovers():
+        left = await self.world.call("GET", f"{HOST}/leftovers")
+        if not left["cannot_repair"]:
             await self.post("repair")
+            await self.wait()
+            left = await self.world.call("GET", f"{HOST}/leftovers")
+        if f"`provd host restart {NAME}`" in left["cannot_repair"]:
+            await self.post("restart", SHUT_DOWN)
             await self.wait()
         await self.check_whole()
 

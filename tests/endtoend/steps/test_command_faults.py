@@ -170,6 +170,7 @@ def cases():
             yield kind, Random(f"{kind} {SEED}").choice(FAULTS), DRAWN
     if not ends:
         yield "replacement", "after", 2  # In its lock-out, after the installation. A retry would skip that.
+        yield "restart", "before", 41  # The node does not get the request, and no repair restarts it.
         yield "addition", "hang", 35  # After its join, so it cannot be added again.
         yield "addition", "before", 39  # After the removal of its temporary key, so no retry can log in.
         yield "only_node", "before", 65  # It cannot list its packages, and the repair has no other node.
