@@ -65,7 +65,7 @@ class ReadyMarker:
         if node is None or not node.online:
             advice = "start it and try again. If it is dead, replace it"
             if node is None:
-                advice = "it is not listed there. Repeat its rebuild or replacement, or install and add it"
+                advice = "it is not listed there. Repeat its rebuild, replacement or addition"
             raise Conflict(f"{host.hostname} is not online in the cluster: {advice}")
         return "it is online in the cluster"
 

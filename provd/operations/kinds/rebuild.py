@@ -145,10 +145,14 @@ def _start_rejoin(
 ) -> None:
     if rejoins.of(change.db, host.id, change.at) is None:
         is_member = host.state is State.FAILED and join.has_joined(change.db, host.id)
-        way = "mark it as ready, because it has joined" if is_member else "rebuild, replace or add it again"
+        way = (
+            f"It has joined the cluster. {join.MARK_AS_READY}"
+            if is_member
+            else "Rebuild, replace or add it again."
+        )
         raise Conflict(
             f"the join of {host.hostname} cannot be retried: it did not fail within the last day, or "
-            f"provd's temporary key was removed from the host; {way}"
+            f"provd's temporary key was removed from the host. {way}"
         )
     change.fact(host.id, Fact.REJOIN_STARTED, f"retry from join started by {operation.started_by}")
 

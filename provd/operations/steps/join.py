@@ -17,6 +17,7 @@ from provd.domain.activity import Event
 from provd.domain.errors import ClusterFailed, DeadlinePassed, Incomplete, JoinFailed, ProvdError
 from provd.domain.hosts import HostId, IPAddress
 from provd.domain.lifecycle import State
+from provd.domain.operations import Kind
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import duration
 from provd.operations.steps.autostart import owe_start
@@ -28,7 +29,7 @@ from provd.operations.steps.qdevice import plan_connection
 from provd.operations.steps.replication import keep_old_disks
 from provd.operations.steps.step import Step, Undo
 from provd.operations.steps.weighted_votes import RESTORE_VOTES, owe_votes
-from provd.store import activity, leftovers, steps
+from provd.store import activity, leftovers, operations, steps
 from provd.store.cluster import moves, replacements
 from provd.store.database import Db, now
 from provd.store.machines import identities
@@ -152,6 +153,11 @@ def join_deadline(context: Context) -> Iterator[None]:
 def has_joined(db: Db, host_id: HostId) -> bool:
     """Whether the host's latest system has joined the cluster, even if its operation has then failed."""
     return JOIN.name in steps.done_since(db, host_id, *BEGIN_A_SYSTEM)
+
+
+def cannot_be_added_again(db: Db, host_id: HostId) -> bool:
+    """Whether the host's last operation is an addition that has already joined it to the cluster."""
+    return operations.last_kind(db, host_id) is Kind.ADD and has_joined(db, host_id)
 
 
 def _has_begun(context: Context) -> bool:

@@ -25,7 +25,7 @@ from provd.health.qdevice import of_qdevice
 from provd.health.search import search
 from provd.health.servers.concerns import of_servers
 from provd.health.updates import of_support, of_updates
-from provd.operations.steps.join import MARK_AS_READY, has_joined
+from provd.operations.steps.join import MARK_AS_READY, cannot_be_added_again
 from provd.store import hosts, leftovers, operations
 from provd.store.cluster import guest_tasks, rescued
 from provd.store.database import Db, now
@@ -242,9 +242,11 @@ def _failed(db: Db, host: Host) -> Concern:
     if kind is Kind.REPLACE and host.retry_until is None:
         message = f"{host.hostname} is not back: its replacement did not finish."
         action = on_page(host, "Replace…", "replace", "#replace", "Its page says why.")
+    elif cannot_be_added_again(db, host.id) and host.retry_until is None:
+        action = on_page(host, "See why", "show", advice=MARK_AS_READY)
     elif kind is Kind.ADD and host.retry_until is None:
         advice = f"To go on, run `provd host join --onto {host.ip} --name {host.hostname}`."
-        action = on_page(host, "See why", "show", advice=MARK_AS_READY if has_joined(db, host.id) else advice)
+        action = on_page(host, "See why", "show", advice=advice)
     return Concern(name="failed", message=message, action=action, host=host, is_urgent=True, event=None)
 
 

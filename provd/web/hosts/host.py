@@ -161,7 +161,7 @@ def facts_of(parts: Parts, host: Host, plan: InstallPlan | str) -> Facts:
         protected=parts.protection.reason(host),
         lacks_password=lacks_password(parts, host, past[0] if past and past[0].active else None),
         is_foreign_member=is_foreign_member(parts, host),
-        has_joined=parts.store.read(lambda db: has_joined(db, host.id)),
+        has_joined=host.state is State.FAILED and parts.store.read(lambda db: has_joined(db, host.id)),
     )
 
 

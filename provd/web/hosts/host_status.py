@@ -29,7 +29,7 @@ class Facts:
     is_foreign_member: bool = False
     """Whether it is a running cluster member that provd has not installed."""
     has_joined: bool = False
-    """Whether its latest system has joined the cluster."""
+    """Whether it has failed after its latest system had joined the cluster."""
 
     @property
     def running(self) -> Operation | None:

@@ -6,6 +6,7 @@ from provd.domain.activity import Level
 from provd.domain.cluster.update_results import RECORDED_KINDS
 from provd.domain.errors import NotFound
 from provd.domain.hosts import OperationId
+from provd.operations.steps.join import cannot_be_added_again
 from provd.progress.lateness import ON_TIME
 from provd.store import activity, operations
 from provd.store.cluster import update_results
@@ -15,7 +16,7 @@ from provd.web.hosts.host_views import delay_of, needs_password, one_host
 from provd.web.hosts.machine_questions import questions
 from provd.web.hosts.running_system import running_system
 from provd.web.json_views import activity_view, operation_view
-from provd.web.operations.operation_status import progress, was_added
+from provd.web.operations.operation_status import progress
 from provd.web.operations.wipe import certificate_of
 from provd.web.rendering import Pages
 
@@ -42,7 +43,7 @@ def blueprint(parts: Parts, pages: Pages) -> Blueprint:
         return page.draw(
             **progress(parts, operation),
             operation=operation_view(operation),
-            was_added=was_added(parts, operation),
+            cannot_be_added_again=host is not None and read(lambda db: cannot_be_added_again(db, host.id)),
             update_result=read(lambda db: update_results.of(db, operation.id))
             if operation.kind in RECORDED_KINDS and not operation.active
             else None,

@@ -12,7 +12,7 @@ from provd.domain.hosts import Host
 from provd.domain.lifecycle import State
 from provd.domain.operations import BUILDS, TRAITS, Kind, Operation, Outcome, Traits
 from provd.domain.steps import StepRow
-from provd.operations.steps.join import has_joined
+from provd.operations.steps.join import cannot_be_added_again
 from provd.profile.restore import compare
 from provd.progress.failures import explain, with_erased
 from provd.progress.timeline import MILESTONES
@@ -176,16 +176,9 @@ def _cancel_effects(parts: Parts, operation: Operation, host: Host) -> list[str]
         ),
         *effects,
         f"After that you can mark {name} as ready."
-        if was_added(parts, operation)
+        if parts.store.read(lambda db: cannot_be_added_again(db, host.id))
         else f"After that you can {TRAITS[operation.kind].again} {name} again.",
     ]
-
-
-def was_added(parts: Parts, operation: Operation) -> bool:
-    """Whether this is an addition whose host has joined, and therefore cannot be added again."""
-    host_id = operation.host_id
-    is_addition = operation.kind is Kind.ADD
-    return is_addition and host_id is not None and parts.store.read(lambda db: has_joined(db, host_id))
 
 
 def _erased(parts: Parts, operation: Operation) -> Sequence[Activity]:

@@ -165,7 +165,7 @@ async def test_a_removed_node_boots_its_old_disk(tmp_path: Path) -> None:
         assert not PveRoot(machine.root).read().corosync
 
         refused = await world.call("POST", f"/api/hosts/{host['id']}/ready", expect=409)
-        assert "it is not listed there. Repeat its rebuild or replacement" in refused["detail"]
+        assert "it is not listed there. Repeat its rebuild, replacement" in refused["detail"]
         again = await world.rebuild(host)
         await world.power_off(machine)
         world.power_on(machine)

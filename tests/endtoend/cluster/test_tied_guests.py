@@ -115,7 +115,7 @@ async def test_a_replacement_brings_them_back_after_a_kill_and_a_failed_rebuild(
         world.set_faults(corosync_fails=False)
         await world.power_off(machine)
         refused = await world.call("POST", f"/api/hosts/{host['id']}/ready", expect=409)
-        assert "it is not listed there. Repeat its rebuild or replacement" in refused["detail"]
+        assert "it is not listed there. Repeat its rebuild, replacement" in refused["detail"]
 
         assert await replace(world, machine, host) == "done"
 

@@ -4,6 +4,7 @@ from deploy.lab.cluster import contents
 from deploy.lab.cluster.machine import Machine as PveRoot
 from endtoend.recovery.test_last_node import add_container
 from endtoend.steps.scenarios import HOST, NAME, Scenario
+from endtoend.updates.small_clusters import drop_first_node
 
 
 class Addition(Scenario):
@@ -34,6 +35,7 @@ class Addition(Scenario):
         elif host["state"] != "ready" and "Mark as ready" in await self.advice():
             assert "Mark it as ready" in (await self.world.client.get("/ops/1")).text
             assert "has already joined" in (await self.add(expect=409))["detail"]
+            assert "Mark as ready" in (await self.world.call("POST", f"{HOST}/rejoin", expect=409))["detail"]
             await self.world.call("POST", f"{HOST}/ready")
         elif host["state"] != "ready":
             await self.start()
@@ -57,12 +59,7 @@ class OnlyNode(Scenario):
         self.machine = world.member_machine(3)
         await world.register_member(self.machine)
         await world.power_on_member(self.machine)
-        await world.call("POST", "/api/cluster")
-        await world.member_down("pve1")
-        with world.cluster.edit() as state:
-            del state.nodes["pve1"]
-            state.expected_votes, state.profile = state.configured_votes, "pve92"
-        await world.call("POST", "/api/cluster")
+        await drop_first_node(world)
         add_container(world, 101, NAME)
         with world.cluster.edit() as state:
             contents.write(state, NAME, self.VOLUME, "newer than its backup")

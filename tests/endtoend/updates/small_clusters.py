@@ -12,14 +12,19 @@ SHUT_DOWN = {"restart_guests": True, "shut_down_guests": True}
 async def cluster_of(directory, *numbers):
     """Of release 9.2. Its first member only tells provd about the others."""
     async with cluster_with(directory, *numbers, members=1) as (world, machines, hosts):
-        await world.call("POST", "/api/cluster")
-        await world.member_down("pve1")
-        with world.cluster.edit() as state:
-            del state.nodes["pve1"]
-            state.expected_votes, state.profile = state.configured_votes, "pve92"
-        await world.call("POST", "/api/cluster")
+        await drop_first_node(world)
         world.begun = len(world.cluster.history())
         yield world, machines, hosts
+
+
+async def drop_first_node(world):
+    """Let provd learn the other nodes from pve1, and then take pve1 out of the cluster."""
+    await world.call("POST", "/api/cluster")
+    await world.member_down("pve1")
+    with world.cluster.edit() as state:
+        del state.nodes["pve1"]
+        state.expected_votes, state.profile = state.configured_votes, "pve92"
+    await world.call("POST", "/api/cluster")
 
 
 def with_gpu(vmid, node, *, config=(), **more):
