@@ -14,7 +14,7 @@ from provd.domain.operations import Outcome
 from provd.operations import inventory_outbox
 from provd.operations.kinds.repair import REPAIRS
 from provd.operations.leftovers import list_not_done, unpin_if_restored
-from provd.operations.steps.join import FINISH_JOIN, has_joined
+from provd.operations.steps.join import FINISH_JOIN, cannot_be_added_again, has_joined
 from provd.store import hosts, operations, steps
 from provd.store.host_changes import Change, Fleet
 
@@ -66,6 +66,8 @@ class ReadyMarker:
             advice = "start it and try again. If it is dead, replace it"
             if node is None:
                 advice = "it is not listed there. Repeat its rebuild, replacement or addition"
+                if self.fleet.store.read(lambda db: cannot_be_added_again(db, host.id)):
+                    advice = "it is not listed there. Remove this host, install the machine again, and add it"
             raise Conflict(f"{host.hostname} is not online in the cluster: {advice}")
         return "it is online in the cluster"
 
