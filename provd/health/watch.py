@@ -81,6 +81,11 @@ class NodeWatch:
     def _current(self) -> Mapping[str, Reading]:
         return self._in_memory or self.fleet.store.read_cached(node_readings.everyone)
 
+    @property
+    def _is_passive(self) -> bool:
+        """Whether provd changes no machine, because it is locked out or has an older state."""
+        return bool(self.fleet.authority.refusal)
+
     def reports(self) -> Mapping[str, nodes.NodeReport]:
         """They are current also while the database cannot be written."""
         if self._in_memory is None:
@@ -89,7 +94,7 @@ class NodeWatch:
             found = self.fleet.store.read(partial(nodes.reports, unsaved=self._in_memory))
         # The survey after a rescue counts at once, not only after the next look.
         offline = {
-            name: evolve(one, reading=self._as_surveyed(name, one.reading))
+            name: evolve(one, reading=self._as_surveyed(name, one.reading), is_unprotected=self._is_passive)
             for name, one in found.items()
             if one.reading.contact is Contact.OFFLINE
         }
@@ -99,7 +104,11 @@ class NodeWatch:
         """What was notified and still holds, for a target that has missed it."""
         for name, one in self.reports().items():
             if one.reading.announced is not None and one.health.is_trouble:
-                yield _activity(name, one.host, _missed(one.host, one.reading, one.health))
+                yield _activity(
+                    name,
+                    one.host,
+                    _missed(one.host, one.reading, one.health, is_unprotected=one.is_unprotected),
+                )
             yield from (
                 _activity(name, one.host, note) for note in _pool_notes(name, (), one.reading.degraded)
             )
@@ -189,7 +198,9 @@ class NodeWatch:
                     self.fleet.note_soon(signs_of_life.new_record(operation))
             self._last_status = found.best.status if found.best is not None else None
             known = [one.name.lower() for one in self.connection.known.listed_last()]
-            decide = partial(_after_poll, found=found, known=known, excused=excused, at=now())
+            decide = partial(
+                _after_poll, found=found, known=known, excused=excused, at=now(), is_passive=self._is_passive
+            )
             old = read(self._readings)
             notes = await self._record(decide)
             new = read(self._readings)
@@ -250,11 +261,12 @@ def _activity(name: str, host: Host | None, note: Note) -> NewActivity:
     return NewActivity(event=event, level=level, message=message, host_id=host_id, concern=f"{about}:{name}")
 
 
-def _missed(host: Host | None, reading: Reading, health: Health) -> Note:
+def _missed(host: Host | None, reading: Reading, health: Health, *, is_unprotected: bool) -> Note:
     event = Event.NODE_OFFLINE if health.status is Status.OFFLINE else Event.NODE_UNCHECKED
     quorum = "" if reading.quorate else " No node that provd reaches has quorum."
     message = with_guests(health.message, reading)
-    return event, Level.WARNING, f"{message}{quorum} {way_back(host, reading).in_words}"
+    action = way_back(host, reading, is_unprotected=is_unprotected)
+    return event, Level.WARNING, f"{message}{quorum} {action.in_words}"
 
 
 def _after_poll(
@@ -265,6 +277,7 @@ def _after_poll(
     known: Collection[str],
     excused: Collection[str],
     at: datetime,
+    is_passive: bool,
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
     best = found.best
     listed = [node.name.lower() for node in best.status.nodes] if best is not None else known
@@ -284,7 +297,7 @@ def _after_poll(
             )
             reading = evolve(reading, announced=None)
         elif is_missed and was_missed and _is_news(reading, health.status, at):
-            notes.append(_activity(name, host, _missed(host, reading, health)))
+            notes.append(_activity(name, host, _missed(host, reading, health, is_unprotected=is_passive)))
             reading = evolve(reading, announced=health.status)
         elif is_missed != was_missed and not reading.expected:  # Open pages follow the activity.
             notes.append(_activity(name, host, (Event.NODE_SEEN, Level.INFO, health.message)))

@@ -16,6 +16,11 @@ from provd.recovery.key import FIELD, CopyKey
 
 OTHER_KEY = "the copies were made with another recovery key. Use the last key of the former provd"
 
+START_NODES = (
+    "Otherwise start the nodes that are off. If HA has started the replica of one of their guests, first run "
+    "`pvesr delete JOBID --force` for the job to that node, or it overwrites the newer data there"
+)
+
 
 @frozen(kw_only=True)
 class Fetched:
@@ -64,11 +69,11 @@ class Sources:
             skipped.append(f"Skipped {name} on {place}: {problem}")
         if with_other_key and all(with_other_key):
             raise Invalid(OTHER_KEY, FIELD)
-        advice = ["Start the nodes that are off"] if problems.keys() - {self.share} else []
+        advice = [START_NODES] if problems.keys() - {self.share} else []
         raise Conflict(
             f"no node has a usable copy{' that is newer than this state' if newer_than else ''}",
             evidence=skipped,
-            advice=[*advice, "If you have a file, use that"],
+            advice=["If you have a file, use that", *advice],
         )
 
     async def _list(self) -> tuple[dict[str, dict[str, int]], dict[str, str]]:

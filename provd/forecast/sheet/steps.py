@@ -7,6 +7,7 @@ from provd import __version__
 from provd.domain.cluster.servers import NETWORK
 from provd.domain.text.wording import listed
 from provd.forecast.sheet.facts import ClusterFacts
+from provd.forecast.stops.itself import UNWATCHED
 from provd.store.recovery.recovery import Kind
 
 
@@ -29,11 +30,7 @@ def steps_for(facts: ClusterFacts) -> list[RecoveryStep]:
     votes = " --lower-expected-votes" if needs == {True} else ""
     word = "--all-nodes-are-off" if is_alone else f"--old-system-is-off{votes}"
     steps = [
-        _step(
-            "off",
-            "Switch the dead node off",
-            "Check its power, cable and screen first. If it stays dead, pull its plug. Keep all its disks.",
-        ),
+        _step("off", "Switch the dead node off", _switch_off(facts)),
         _provd(facts),
         _step(
             "rescue", "Rescue the node's guests", _rescue(facts), f"provd host rescue {node} {word} --wait"
@@ -70,6 +67,16 @@ def _step(name: str, title: str, text: str, *commands: str) -> RecoveryStep:
 
 def _needs_console(facts: ClusterFacts) -> bool:
     return any(one.installer.tag or one.installer.lacp for one in facts.nodes)
+
+
+def _switch_off(facts: ClusterFacts) -> str:
+    text = "Check its power, cable and screen first. If it stays dead, pull its plug. Keep all its disks."
+    if names := [node.name for node in facts.nodes if node.stops(UNWATCHED)]:
+        return (
+            f"If {' or '.join(names)} has died, pull its plug, and get provd back before you start it: "
+            f"replication would overwrite its newer data. For any other node: {text}"
+        )
+    return text
 
 
 def _provd(facts: ClusterFacts) -> RecoveryStep:

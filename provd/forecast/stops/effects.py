@@ -51,13 +51,15 @@ def _of_missed_replicas(own: OwnFacts, downtime: Downtime, guests: Sequence[Gues
         "Replicate it to each other node, or keep it on the nodes with a replica under "
         "Datacenter > HA in Proxmox VE."
     )
+    vmids = tuple(guest.vmid for guest in guests)
+    would_restart_provd = own.guest is not None and own.guest.vmid in vmids and not downtime.runs_provd
     return Effect(
         name="ha replica",
         severity=Severity.NOTE,
         message=f"HA can choose a node without a replica for {listed([guest.label for guest in guests])}. "
         "Such a guest stays off until a rescue.",
-        advice=OUTLIVE_THE_NODE if own.stops_in(downtime) else advice,
-        guests=tuple(guest.vmid for guest in guests),
+        advice=advice if would_restart_provd or not own.stops_in(downtime) else OUTLIVE_THE_NODE,
+        guests=vmids,
     )
 
 

@@ -10,6 +10,7 @@ from provd.forecast.stops.own_facts import OwnFacts
 from provd.store.recovery.recovery import Kind, Place
 
 _effect = partial(Effect, name="provd")
+UNWATCHED = "unwatched replica"
 OUTLIVE_THE_NODE = "Run provd outside the cluster, or in a guest that HA restarts."
 _DOWNLOAD = "Download a copy to another machine each month, on the page Recovery."
 
@@ -30,7 +31,7 @@ def of_unwatched_replicas(own: OwnFacts, downtime: Downtime, replicas: Collectio
     if replicas and own.stops_in(downtime):
         node = downtime.node
         yield Effect(
-            name="unwatched replica",
+            name=UNWATCHED,
             severity=Severity.NOTE,
             message=f"HA starts the replica of {downtime.names(replicas)} while provd is down. If {node} "
             f"returned first, replication would overwrite the newer data on {node}.",

@@ -5,6 +5,7 @@ import re
 import sqlite3
 from contextlib import asynccontextmanager, closing
 from functools import partial
+from unittest.mock import PropertyMock
 
 import pytest
 import trio
@@ -19,8 +20,10 @@ from endtoend.command import provd
 from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.test_last_node import install
 from endtoend.updates.small_clusters import run
-from endtoend.world import open_world
+from endtoend.world import open_world, patch_daemons
 from provd.operations.old_volumes.guard import ReplicationGuard
+from provd.recovery.authority import OUTDATED, CheckedAuthority
+from provd.recovery.sources import START_NODES
 from provd.store.database import now, timestamp
 
 HOST, DISK = "/api/hosts/1", "tank:vm-100-disk-0"
@@ -205,6 +208,44 @@ async def test_ha_starts_a_replica_and_the_node_comes_back_without_any_operation
         await lab.until_nothing_is_left()
         assert lab.targets == {third: True, "pve3": True}
         assert "first migrate the guest to pve3" in await lab.provd("host volumes pve3")
+        lab.migrate("pve3")
+        await lab.use_old()
+
+
+@pytest.mark.simulated
+async def test_without_provd_the_advised_removal_of_the_job_keeps_the_newer_data(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await lab.world.kill()
+        lab.write("newest")
+        await lab.world.power_off(lab.machine)
+        lab.take_over("pve2")
+        [job] = [job for job in lab.world.cluster.read().replication if job.target == "pve3"]
+        assert lab.type(START_NODES.split("`")[1].replace("JOBID", job.id)) == 0
+        await lab.world.power_on_member(lab.machine)
+        lab.run_jobs()
+        lab.migrate("pve3")
+        assert contents.read(lab.world.cluster.read(), "pve3", DISK) == "newest"
+
+
+@pytest.mark.simulated
+async def test_a_provd_with_an_older_state_does_not_advise_starting_the_node(tmp_path, monkeypatch):
+    refusal = PropertyMock(return_value="")
+    patch_daemons(monkeypatch, lambda patch: patch.setattr(CheckedAuthority, "refusal", refusal))
+    async with replicated(tmp_path) as lab:
+        refusal.return_value = OUTDATED
+        await lab.die()
+        lab.take_over("pve2")
+        told = "SELECT message FROM activity WHERE event = 'node.offline'"
+        with trio.fail_after(lab.world.patience):
+            while not lab.world.rows(told):
+                await wait_for_change(0.2)
+        for text in (str(lab.world.rows(told)), await lab.provd("status")):
+            assert ("Leave it off" in text, "Start pve3" in text) == (True, False)
+        refusal.return_value = ""
+        await lab.until_targets(pve1=True)
+        assert "Leave it off" not in await lab.provd("status")
+        await lab.world.power_on_member(lab.machine)
+        await lab.until_targets(pve1=True, pve3=True)
         lab.migrate("pve3")
         await lab.use_old()
 

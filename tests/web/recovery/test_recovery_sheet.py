@@ -36,6 +36,16 @@ def test_three_nodes_get_provd_back_from_a_node_that_survives_it():
     ]
 
 
+def test_a_node_whose_newer_data_only_provd_protects_stays_off_until_provd_is_back():
+    def first_step(*stops):
+        [first, *others] = homelab()
+        first = evolve(first, scenarios=tuple(evolve(one, stops=stops) for one in first.scenarios))
+        return recovery_sheet(cluster([first, *others]))["steps"][0]["text"]
+
+    assert first_step(PROVD).startswith("Check its power")
+    assert first_step(evolve(PROVD, name="unwatched replica")).startswith("If pve1 has died, pull its plug")
+
+
 def test_two_nodes_lower_the_votes():
     found = commands(cluster([evolve(one, lowers_votes=True) for one in homelab()[:2]]))
     assert [one.split()[2] for one in found if "--lower-expected-votes" in one] == ["rescue", "replace"]
