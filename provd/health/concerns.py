@@ -89,13 +89,6 @@ Finding = Concern | Unseen
 
 CHECK_CLUSTER = Action(label="Check the cluster", href="/cluster", command="provd cluster check")
 CHECK_PROVD = Action(label="Check provd", href="/doctor", command="provd doctor")
-_LEAVE_IT_OFF = Action(
-    label="See why",
-    href="/recovery",
-    command="provd recovery status",
-    advice="Leave it off for now. provd changes no machine, so it cannot pause a replication job that "
-    "would overwrite newer data on that node.",
-)
 
 
 def on_page(host: Host, label: str, command: str, part: str = "", advice: str = "") -> Action:
@@ -108,13 +101,11 @@ def on_page(host: Host, label: str, command: str, part: str = "", advice: str = 
     )
 
 
-def way_back(
-    host: Host | None, reading: Reading, *, was_rescued: bool = False, is_unprotected: bool = False
-) -> Action:
-    """Return the next step for a node that is not online. Its guests come first."""
+def way_back(host: Host | None, reading: Reading, *, was_rescued: bool = False, warning: str = "") -> Action:
+    """Return the next step for a node that is not online. A `warning` replaces the advice to start it."""
     contact = reading.contact
-    if is_unprotected and contact is Contact.OFFLINE:
-        return _LEAVE_IT_OFF
+    if warning:
+        return evolve(way_back(host, reading, was_rescued=was_rescued), advice=warning)
     if host is None or contact in (Contact.CUT_OFF, Contact.UNKNOWN):
         return CHECK_CLUSTER
     if contact is Contact.UNLISTED:
@@ -227,7 +218,7 @@ def outdated(reason: str) -> Concern:
 def _of_node(report: NodeReport) -> Concern:
     host, reading, status = report.host, report.reading, report.health.status
     if reading.contact is not Contact.ONLINE:
-        action = way_back(host, reading, was_rescued=report.was_rescued, is_unprotected=report.is_unprotected)
+        action = way_back(host, reading, was_rescued=report.was_rescued, warning=report.warning)
     elif status is Status.DEGRADED and host is not None:
         action = on_page(host, "Show the node", "show", advice=REPLACE_DISK)
     else:

@@ -48,8 +48,8 @@ class NodeReport:
     has_outdated_move: bool = False
     was_rescued: bool = False
     """Since it went offline, a rescue has brought up each guest for which it had a target."""
-    is_unprotected: bool = False
-    """It is offline, and provd may not pause the replication to it, because it changes no machine."""
+    warning: str = ""
+    """Why it must not be started now, and what to do first."""
 
 
 def states(db: Db, readings: Mapping[str, Reading]) -> dict[str, tuple[NodeState, Host | None]]:

@@ -28,6 +28,7 @@ from provd.health.guest_list import GuestList
 from provd.health.history import NodeHistory
 from provd.health.moves import running_again, thought_off
 from provd.health.servers.recorder import ServerRecorder
+from provd.health.unpaused_jobs import leave_it_off, unpaused_jobs
 from provd.health.visits import NodeVisits, Update
 from provd.store import operations
 from provd.store.cluster import accounts, members, node_readings, signs_of_life
@@ -81,11 +82,6 @@ class NodeWatch:
     def _current(self) -> Mapping[str, Reading]:
         return self._in_memory or self.fleet.store.read_cached(node_readings.everyone)
 
-    @property
-    def _is_passive(self) -> bool:
-        """Whether provd changes no machine, because it is locked out or has an older state."""
-        return bool(self.fleet.authority.refusal)
-
     def reports(self) -> Mapping[str, nodes.NodeReport]:
         """They are current also while the database cannot be written."""
         if self._in_memory is None:
@@ -94,21 +90,28 @@ class NodeWatch:
             found = self.fleet.store.read(partial(nodes.reports, unsaved=self._in_memory))
         # The survey after a rescue counts at once, not only after the next look.
         offline = {
-            name: evolve(one, reading=self._as_surveyed(name, one.reading), is_unprotected=self._is_passive)
+            name: evolve(
+                one, reading=self._as_surveyed(name, one.reading), warning=self._warning(name, one.reading)
+            )
             for name, one in found.items()
             if one.reading.contact is Contact.OFFLINE
         }
         return {**found, **offline} if offline else found
 
+    def _warning(self, name: str, reading: Reading) -> str:
+        """Return why an offline node must not be started now. Empty: provd knows no reason."""
+        survey = self.monitor.last.survey if self.monitor.last is not None else None
+        if survey is None or not survey.replication or reading.contact is not Contact.OFFLINE:
+            return ""
+        guests = self._as_surveyed(name, reading).guests
+        job_ids = unpaused_jobs(name, guests, survey, self.admin.paused_replication)
+        return leave_it_off(name, job_ids) if job_ids else ""
+
     def standing(self) -> Iterator[NewActivity]:
         """What was notified and still holds, for a target that has missed it."""
         for name, one in self.reports().items():
             if one.reading.announced is not None and one.health.is_trouble:
-                yield _activity(
-                    name,
-                    one.host,
-                    _missed(one.host, one.reading, one.health, is_unprotected=one.is_unprotected),
-                )
+                yield _activity(name, one.host, _missed(one.host, one.reading, one.health, one.warning))
             yield from (
                 _activity(name, one.host, note) for note in _pool_notes(name, (), one.reading.degraded)
             )
@@ -199,7 +202,7 @@ class NodeWatch:
             self._last_status = found.best.status if found.best is not None else None
             known = [one.name.lower() for one in self.connection.known.listed_last()]
             decide = partial(
-                _after_poll, found=found, known=known, excused=excused, at=now(), is_passive=self._is_passive
+                _after_poll, found=found, known=known, excused=excused, at=now(), warn=self._warning
             )
             old = read(self._readings)
             notes = await self._record(decide)
@@ -261,12 +264,11 @@ def _activity(name: str, host: Host | None, note: Note) -> NewActivity:
     return NewActivity(event=event, level=level, message=message, host_id=host_id, concern=f"{about}:{name}")
 
 
-def _missed(host: Host | None, reading: Reading, health: Health, *, is_unprotected: bool) -> Note:
+def _missed(host: Host | None, reading: Reading, health: Health, warning: str) -> Note:
     event = Event.NODE_OFFLINE if health.status is Status.OFFLINE else Event.NODE_UNCHECKED
     quorum = "" if reading.quorate else " No node that provd reaches has quorum."
     message = with_guests(health.message, reading)
-    action = way_back(host, reading, is_unprotected=is_unprotected)
-    return event, Level.WARNING, f"{message}{quorum} {action.in_words}"
+    return event, Level.WARNING, f"{message}{quorum} {way_back(host, reading, warning=warning).in_words}"
 
 
 def _after_poll(
@@ -277,7 +279,7 @@ def _after_poll(
     known: Collection[str],
     excused: Collection[str],
     at: datetime,
-    is_passive: bool,
+    warn: Callable[[str, Reading], str],
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
     best = found.best
     listed = [node.name.lower() for node in best.status.nodes] if best is not None else known
@@ -297,7 +299,7 @@ def _after_poll(
             )
             reading = evolve(reading, announced=None)
         elif is_missed and was_missed and _is_news(reading, health.status, at):
-            notes.append(_activity(name, host, _missed(host, reading, health, is_unprotected=is_passive)))
+            notes.append(_activity(name, host, _missed(host, reading, health, warn(name, reading))))
             reading = evolve(reading, announced=health.status)
         elif is_missed != was_missed and not reading.expected:  # Open pages follow the activity.
             notes.append(_activity(name, host, (Event.NODE_SEEN, Level.INFO, health.message)))

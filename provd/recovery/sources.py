@@ -8,6 +8,7 @@ import trio
 from attrs import frozen
 
 from provd.domain.errors import Conflict, Invalid, StoreError
+from provd.domain.rescue.replication import WITHOUT_PROVD
 from provd.recovery import directory, nodes
 from provd.recovery.contents import require_room
 from provd.recovery.copy_file import HEAD, BadCopy, OtherKey, copy_of, verify
@@ -16,10 +17,7 @@ from provd.recovery.key import FIELD, CopyKey
 
 OTHER_KEY = "the copies were made with another recovery key. Use the last key of the former provd"
 
-START_NODES = (
-    "Otherwise start the nodes that are off. If HA has started the replica of one of their guests, first run "
-    "`pvesr delete JOBID --force` for the job to that node, or it overwrites the newer data there"
-)
+START_NODES = f"Otherwise start the nodes that are off. {WITHOUT_PROVD}".rstrip(".")
 
 
 @frozen(kw_only=True)

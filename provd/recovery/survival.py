@@ -25,8 +25,7 @@ NEEDED_OFFLINE = (
 """If the router dies with a node, nothing can be downloaded."""
 OUTDATED_ADVICE = (
     "Recover the newer state with `provd recovery restore --replace`, or give it up with "
-    "`provd recovery keep`. If a second provd runs from the same backup, shut one down first. "
-    "Decide before you start a node that has died: provd cannot pause the replication that overwrites it."
+    "`provd recovery keep`. If a second provd runs from the same backup, shut one down first."
 )
 
 

@@ -29,7 +29,7 @@ _CHECK_AGAIN = (
 )
 _OF_PROBLEM = {
     NO_HOST: ("Run `provd cluster import`, and then `provd recovery check`.", "/cluster"),
-    AWAY: ("Start the node, and check again. If it is dead, `provd status` names the way back.", "/"),
+    AWAY: ("Bring the node back as `provd status` says, and check again.", "/"),
 }
 _OF_ORIGIN = {Origin.NOTHING: Severity.LOSS, Origin.UNKNOWN: Severity.UNKNOWN}
 _OF_OUTCOME = {

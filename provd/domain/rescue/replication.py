@@ -13,6 +13,12 @@ from provd.domain.text.wording import listed
 REPLICATION_SNAPSHOT = "__replicate_"
 """A job deletes each volume of its guest that the guest does not use, if it has a snapshot of that job."""
 
+WITHOUT_PROVD = (
+    "If HA has started the replica of a guest, first find its job to the dead node with `pvesr list`, and "
+    "run `pvesr delete JOBID --force`, or it overwrites the newer data there. Save the volumes on that "
+    "node before you create the job again."
+)
+
 
 @frozen
 class ZfsSnapshot:

@@ -5,6 +5,7 @@ from typing import TypedDict
 
 from provd import __version__
 from provd.domain.cluster.servers import NETWORK
+from provd.domain.rescue.replication import WITHOUT_PROVD
 from provd.domain.text.wording import listed
 from provd.forecast.sheet.facts import ClusterFacts
 from provd.forecast.stops.itself import UNWATCHED
@@ -70,13 +71,13 @@ def _needs_console(facts: ClusterFacts) -> bool:
 
 
 def _switch_off(facts: ClusterFacts) -> str:
-    text = "Check its power, cable and screen first. If it stays dead, pull its plug. Keep all its disks."
     if names := [node.name for node in facts.nodes if node.stops(UNWATCHED)]:
         return (
-            f"If {' or '.join(names)} has died, pull its plug, and get provd back before you start it: "
-            f"replication would overwrite its newer data. For any other node: {text}"
+            f"Keep all its disks. If {' or '.join(names)} has died, pull its plug, and get provd back before "
+            f"you start it. If provd cannot come back, protect the node yourself. {WITHOUT_PROVD} "
+            "For another node, check its power, cable and screen first, and pull its plug if it stays dead."
         )
-    return text
+    return "Check its power, cable and screen first. If it stays dead, pull its plug. Keep all its disks."
 
 
 def _provd(facts: ClusterFacts) -> RecoveryStep:

@@ -24,6 +24,8 @@ class Outage:
     """Another node says that it is offline. Otherwise none answers, and its guests may still run."""
     is_only_node: bool
     lacks_quorum: bool
+    warning: str
+    """Why it must not be started now."""
     down: int
     rows: Sequence[Row]
     forecast_at: datetime | None
@@ -62,6 +64,7 @@ def outage_of(parts: Parts, host: Host, running: Operation | None) -> Outage | N
         is_confirmed=is_confirmed,
         is_only_node=not is_confirmed and len(reports) == 1,
         lacks_quorum=is_confirmed and not reading.quorate,
+        warning=report.warning,
         down=sum(one.is_down for one in reading.guests),
         rows=stored_rows(reading.guests, forecast, now()),
         forecast_at=forecast.at if forecast is not None and forecast.scenarios else None,

@@ -21,9 +21,9 @@ from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.test_last_node import install
 from endtoend.updates.small_clusters import run
 from endtoend.world import open_world, patch_daemons
+from provd.domain.rescue.replication import WITHOUT_PROVD
 from provd.operations.old_volumes.guard import ReplicationGuard
 from provd.recovery.authority import OUTDATED, CheckedAuthority
-from provd.recovery.sources import START_NODES
 from provd.store.database import now, timestamp
 
 HOST, DISK = "/api/hosts/1", "tank:vm-100-disk-0"
@@ -198,6 +198,7 @@ async def test_ha_starts_a_replica_and_the_node_comes_back_without_any_operation
         lab.take_over(node)
         [third] = {"pve1", "pve2"} - {node}
         await lab.until_targets(**{third: True})
+        assert "Leave pve3 off" not in await lab.provd("status")
         with lab.world.cluster.edit() as state:
             state.ha_resources.clear()
         lab.run_jobs()
@@ -220,7 +221,7 @@ async def test_without_provd_the_advised_removal_of_the_job_keeps_the_newer_data
         await lab.world.power_off(lab.machine)
         lab.take_over("pve2")
         [job] = [job for job in lab.world.cluster.read().replication if job.target == "pve3"]
-        assert lab.type(START_NODES.split("`")[1].replace("JOBID", job.id)) == 0
+        assert lab.type(WITHOUT_PROVD.split("`")[3].replace("JOBID", job.id)) == 0
         await lab.world.power_on_member(lab.machine)
         lab.run_jobs()
         lab.migrate("pve3")
@@ -228,26 +229,40 @@ async def test_without_provd_the_advised_removal_of_the_job_keeps_the_newer_data
 
 
 @pytest.mark.simulated
-async def test_a_provd_with_an_older_state_does_not_advise_starting_the_node(tmp_path, monkeypatch):
+@pytest.mark.parametrize("is_corrected", [True, False])
+async def test_a_provd_that_cannot_pause_a_job_says_to_leave_the_node_off(
+    tmp_path, monkeypatch, is_corrected
+):
     refusal = PropertyMock(return_value="")
     patch_daemons(monkeypatch, lambda patch: patch.setattr(CheckedAuthority, "refusal", refusal))
     async with replicated(tmp_path) as lab:
+        world = lab.world
+        with world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        await lab.provd("cluster check")
         refusal.return_value = OUTDATED
         await lab.die()
-        lab.take_over("pve2")
         told = "SELECT message FROM activity WHERE event = 'node.offline'"
-        with trio.fail_after(lab.world.patience):
-            while not lab.world.rows(told):
+        with trio.fail_after(world.patience):
+            while not world.rows(told):
                 await wait_for_change(0.2)
-        for text in (str(lab.world.rows(told)), await lab.provd("status")):
-            assert ("Leave it off" in text, "Start pve3" in text) == (True, False)
-        refusal.return_value = ""
-        await lab.until_targets(pve1=True)
-        assert "Leave it off" not in await lab.provd("status")
-        await lab.world.power_on_member(lab.machine)
-        await lab.until_targets(pve1=True, pve3=True)
-        lab.migrate("pve3")
-        await lab.use_old()
+        status, page = await lab.provd("status"), (await world.client.get("/hosts/1")).text
+        for text in (str(world.rows(told)), status, page):
+            assert ("Leave pve3 off" in text, "Start pve3" in text) == (True, False)
+        lab.take_over("pve2")
+        if is_corrected:
+            refusal.return_value = ""
+            await lab.until_targets(pve1=True)
+        else:
+            for command in re.findall("`(pvesr .*?)`", str(world.rows(told))):
+                assert lab.type(command) == 0
+        health = partial(world.call, "GET", "/api/health")
+        await world.when(health, lambda found: "Leave pve3 off" not in str(found))
+        with world.cluster.edit() as state:
+            state.ha_resources.clear()
+        await world.power_on_member(lab.machine)
+        lab.run_jobs()
+        assert "newest" in [volume.data for volume in contents.owned_by(world.cluster.read(), "pve3", 100)]
 
 
 async def test_a_node_that_returns_before_ha_acts_keeps_its_jobs_and_replicas(tmp_path):
