@@ -1,37 +1,42 @@
-"""Finds the replication jobs that can overwrite newer data on an offline node when it starts again."""
+"""Warns against starting an offline node while a replication job can overwrite newer data on it.
 
-from collections.abc import Mapping, Sequence
+It judges by the jobs that it sees, whatever has kept provd from pausing them.
+"""
 
-from provd.domain.cluster.cluster import ReplicationJob, Survey
-from provd.domain.cluster.residents import Resident
-from provd.domain.rescue.replication import PausedReplication
+from collections.abc import Sequence
 
-
-def unpaused_jobs(
-    node: str, residents: Sequence[Resident], survey: Survey, paused: Mapping[int, PausedReplication]
-) -> tuple[str, ...]:
-    """Return the IDs of those jobs. It judges by what it sees, whatever has kept provd from pausing them."""
-    moved = {guest.vmid for guest in residents if guest.moved_to}
-    is_quorate = survey.cluster is not None and survey.cluster.quorate
-    ha_can_move = {service.vmid for service in survey.ha_services or () if is_quorate}
-
-    def is_threat(job: ReplicationJob) -> bool:
-        record = paused.get(job.guest)
-        if record is not None and node in map(str.lower, record.nodes):
-            # The survey can be older than the pause. provd removes a job only after it has disabled it.
-            own = record.job(job.id)
-            return job.is_active and own is not None and not own.is_removed
-        will_turn = job.source.lower() == node and job.guest in ha_can_move
-        return will_turn or (job.involves(node) and job.guest in moved)
-
-    return tuple(job.id for job in survey.replication or () if not job.removing and is_threat(job))
+from provd.cluster.changes import ClusterAdmin
+from provd.domain.cluster.cluster import ReplicationJob
+from provd.domain.errors import ClusterFailed
+from provd.operations.old_volumes.suspects import find_suspects
+from provd.preflight.replacement.witnesses import ClusterView
 
 
-def leave_it_off(node: str, job_ids: Sequence[str]) -> str:
-    """Return the advice for a node that these jobs can overwrite."""
-    commands = " and ".join(f"`pvesr delete {job_id} --force`" for job_id in job_ids)
-    return (
-        f"Leave {node} off until provd has paused the replication that can overwrite newer data there. "
-        f"If it has not done so after a minute, and reports no cause that you can correct, run {commands} "
-        f"on another node. Save the volumes on {node} before you create such a job again."
-    )
+async def read_warnings(admin: ClusterAdmin) -> dict[str, str]:
+    """Return the warning for each such node, by its name in lower case. Raises `ClusterFailed`."""
+    view = await ClusterView.read(admin)
+    if view.cluster is None or not view.cluster.quorate:  # No guest can move, and no job can be changed.
+        return {}
+    jobs = [
+        job for job in view.jobs or () if not (job.removing or (job.disabled and job.guest in view.paused))
+    ]
+    suspects, errors = await find_suspects(admin, view, jobs)
+    if errors and not suspects:
+        raise ClusterFailed("; ".join(errors))
+    return {
+        node.lower(): _leave_it_off(node, own)
+        for node in view.cluster.offline
+        if (own := [job for job in jobs if job.id in suspects and job.involves(node)])
+    }
+
+
+def _leave_it_off(node: str, jobs: Sequence[ReplicationJob]) -> str:
+    """Return the warning. It names no job whose guest is still on the node, because a rescue needs that."""
+    warning = f"Leave {node} off until provd has paused the replication that can overwrite newer data there."
+    if commands := [f"`pvesr delete {job.id} --force`" for job in jobs if job.target == node]:
+        return (
+            f"{warning} If it has not done so after a minute, and reports no cause that you can correct, run "
+            f"{' and '.join(commands)} on another node. Save the volumes on {node} before you create such a "
+            "job again."
+        )
+    return f"{warning} HA is about to start a replica."

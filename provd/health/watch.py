@@ -28,7 +28,7 @@ from provd.health.guest_list import GuestList
 from provd.health.history import NodeHistory
 from provd.health.moves import running_again, thought_off
 from provd.health.servers.recorder import ServerRecorder
-from provd.health.unpaused_jobs import leave_it_off, unpaused_jobs
+from provd.health.unpaused_jobs import read_warnings
 from provd.health.visits import NodeVisits, Update
 from provd.store import operations
 from provd.store.cluster import accounts, members, node_readings, signs_of_life
@@ -38,6 +38,9 @@ from provd.store.host_changes import Change, Fleet
 
 SOON, EVERY = 3.0, 20.0
 """Seconds until the first look, and between two. A look takes up to 20 s, and a notification needs two."""
+WARNING_SECONDS = 5.0
+"""Time limit for the look at the replication jobs while a node is offline."""
+
 GRACE = timedelta(seconds=15)
 """A restart of corosync or pveproxy takes less."""
 
@@ -71,6 +74,8 @@ class NodeWatch:
     """Why the last look could not be saved, if it could not. The stored health is outdated then."""
     _in_memory: Mapping[str, Reading] | None = field(init=False, default=None)
     """The readings that could not be saved."""
+    _warnings: Mapping[str, str] = field(init=False, factory=dict)
+    """Why an offline node must not be started now, by its name."""
     _recording: trio.Lock = field(init=False, factory=trio.Lock)
 
     def __attrs_post_init__(self) -> None:
@@ -91,21 +96,12 @@ class NodeWatch:
         # The survey after a rescue counts at once, not only after the next look.
         offline = {
             name: evolve(
-                one, reading=self._as_surveyed(name, one.reading), warning=self._warning(name, one.reading)
+                one, reading=self._as_surveyed(name, one.reading), warning=self._warnings.get(name, "")
             )
             for name, one in found.items()
             if one.reading.contact is Contact.OFFLINE
         }
         return {**found, **offline} if offline else found
-
-    def _warning(self, name: str, reading: Reading) -> str:
-        """Return why an offline node must not be started now. Empty: provd knows no reason."""
-        survey = self.monitor.last.survey if self.monitor.last is not None else None
-        if survey is None or not survey.replication or reading.contact is not Contact.OFFLINE:
-            return ""
-        guests = self._as_surveyed(name, reading).guests
-        job_ids = unpaused_jobs(name, guests, survey, self.admin.paused_replication)
-        return leave_it_off(name, job_ids) if job_ids else ""
 
     def standing(self) -> Iterator[NewActivity]:
         """What was notified and still holds, for a target that has missed it."""
@@ -186,6 +182,7 @@ class NodeWatch:
             if not self.monitor.can_check:
                 await self._record(lambda _db, _old: ({}, []))
                 return False
+            await self._read_warnings()
             # An operation can end while the answer about its node is on the way.
             before = read(lambda db: nodes.states(db, node_readings.everyone(db)))
             excused = {name for name, (state, _) in before.items() if state.is_expected_away}
@@ -202,7 +199,7 @@ class NodeWatch:
             self._last_status = found.best.status if found.best is not None else None
             known = [one.name.lower() for one in self.connection.known.listed_last()]
             decide = partial(
-                _after_poll, found=found, known=known, excused=excused, at=now(), warn=self._warning
+                _after_poll, found=found, known=known, excused=excused, at=now(), warnings=self._warnings
             )
             old = read(self._readings)
             notes = await self._record(decide)
@@ -211,7 +208,21 @@ class NodeWatch:
                 self.fleet.page_signal.notify()
             self.history.note(new, now())
             is_seen = any(one.event is Event.NODE_SEEN or one.event is Event.NODE_BACK for one in notes)
+            if is_seen:  # Only now, because the pause of the jobs waits for these readings.
+                await self._read_warnings()
             return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(new.values())
+
+    async def _read_warnings(self) -> None:
+        """Find out which offline nodes must stay off. If that fails, the last warnings stay."""
+        before, survey = self._warnings, self.monitor.last.survey if self.monitor.last is not None else None
+        has_offline_node = any(reading.contact is Contact.OFFLINE for reading in self._current().values())
+        if has_offline_node and survey is not None and survey.replication:
+            with trio.move_on_after(WARNING_SECONDS), suppress(ClusterFailed):
+                self._warnings = await read_warnings(self.admin)
+        elif survey is not None:
+            self._warnings = {}
+        if self._warnings != before:
+            self.fleet.page_signal.notify()
 
     async def _accept_certificate(self, member: RememberedMember) -> bool:
         """A single node has no other one that could confirm its new certificate."""
@@ -279,7 +290,7 @@ def _after_poll(
     known: Collection[str],
     excused: Collection[str],
     at: datetime,
-    warn: Callable[[str, Reading], str],
+    warnings: Mapping[str, str],
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
     best = found.best
     listed = [node.name.lower() for node in best.status.nodes] if best is not None else known
@@ -299,7 +310,7 @@ def _after_poll(
             )
             reading = evolve(reading, announced=None)
         elif is_missed and was_missed and _is_news(reading, health.status, at):
-            notes.append(_activity(name, host, _missed(host, reading, health, warn(name, reading))))
+            notes.append(_activity(name, host, _missed(host, reading, health, warnings.get(name, ""))))
             reading = evolve(reading, announced=health.status)
         elif is_missed != was_missed and not reading.expected:  # Open pages follow the activity.
             notes.append(_activity(name, host, (Event.NODE_SEEN, Level.INFO, health.message)))

@@ -69,7 +69,7 @@ async def test_a_node_that_is_off_is_started_and_then_imported(lab, clock):
         return gap["advice"]
 
     lab.hosts["pve3"] = None
-    assert "Start the node" in await advice(Contact.OFFLINE)
+    assert "Bring the node back" in await advice(Contact.OFFLINE)
     assert "provd cluster import" in await advice(Contact.ONLINE)
     await register(lab.parts, "pve3", 3)
     assert (await lab.check())["gaps"] == []

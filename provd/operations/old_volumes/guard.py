@@ -19,6 +19,7 @@ from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.rescue.replication import PausedJob, PausedReplication
 from provd.operations.old_volumes import records
+from provd.operations.old_volumes.suspects import FENCED, find_suspects, ha_state, will_turn
 from provd.operations.old_volumes.volumes import (
     AnyNode,
     GuestVolumes,
@@ -31,9 +32,7 @@ from provd.store.cluster import paused_replication
 from provd.store.host_changes import Change, Fleet
 
 AT_ONCE = 4
-_FENCED = ("fence", "recovery")
-"""In these states, HA takes a service from its node, even if that node is back."""
-_MOVES = (*_FENCED, "migrate", "relocate")
+_MOVES = (*FENCED, "migrate", "relocate")
 
 
 @frozen(eq=False)
@@ -71,7 +70,10 @@ class ReplicationGuard:
         No guest waits for another. Unless it `waits`, a guest that provd is busy with is an error.
         """
         jobs = [job for job in view.jobs or () if not job.removing]
-        suspects, errors = await self._find_suspects(view, jobs, to_online_nodes=to_online_nodes)
+        self._resumed.difference_update([ends for ends in self._resumed if ends[2] not in view.online])
+        suspects, errors = await find_suspects(
+            self.admin, view, jobs, self._resumed, to_online_nodes=to_online_nodes
+        )
         limiter = trio.CapacityLimiter(AT_ONCE)
 
         async def attempt(vmid: int, action: Callable[[], Awaitable[None]]) -> None:
@@ -87,7 +89,7 @@ class ReplicationGuard:
             if self._is_unrecorded(vmid):
                 await attempt(vmid, partial(self._adopt, vmid))
             own = [job for job in view.jobs_of(vmid) if job.id in suspects]
-            is_urgent = any(job.target not in view.online or _will_turn(view, job) for job in own)
+            is_urgent = any(job.target not in view.online or will_turn(view, job) for job in own)
             if (active := self._not_yet_paused(vmid, own)) and (to_online_nodes or is_urgent):
                 await attempt(vmid, partial(self._pause_suspects, view, active))
             if self._to_remove(view, vmid):
@@ -98,29 +100,6 @@ class ReplicationGuard:
                 nursery.start_soon(pause, vmid)
         if errors:
             raise ClusterFailed("; ".join(sorted(errors)))
-
-    async def _find_suspects(
-        self, view: ClusterView, jobs: Sequence[ReplicationJob], *, to_online_nodes: bool
-    ) -> tuple[set[str], list[str]]:
-        """Return the IDs of the jobs that may point at newer data, and the errors of nodes that did not tell.
-
-        Those are the jobs that HA will turn around, and those without a run from their present source. A
-        first run to an online node does not count if it has begun, or if provd has just put the job back.
-        """
-        suspects, errors = {job.id for job in jobs if _will_turn(view, job)}, []
-        self._resumed.difference_update([ends for ends in self._resumed if ends[2] not in view.online])
-        asked = {job.guest for job in jobs if to_online_nodes or job.target not in view.online}
-        for source in sorted({job.source for job in jobs if job.guest in asked}.intersection(view.online)):
-            try:
-                runs_now = await self.admin.jobs_without_run(source)
-            except ClusterFailed as exc:
-                errors.append(str(exc))
-                continue
-            for job in (job for job in jobs if job.guest in asked and job.id in runs_now):
-                is_new = runs_now[job.id] or (job.id, job.source, job.target) in self._resumed
-                if job.target not in view.online or not is_new:
-                    suspects.add(job.id)
-        return suspects, errors
 
     async def remove_jobs(self, vmid: int) -> None:
         """Remove the paused jobs of a guest that can migrate, because that also runs a disabled job.
@@ -179,7 +158,7 @@ class ReplicationGuard:
         async with self._locks[vmid]:
             view = await ClusterView.read(self.admin)
             guest, paused = await self._guest(view, vmid), self._paused(vmid)
-            if (state := _ha_state(view, vmid)) in _MOVES:
+            if (state := ha_state(view, vmid)) in _MOVES:
                 raise ClusterFailed(f"HA is moving guest {vmid} (state: {state})")
             if guest and (guest.node not in view.online or guest.config.settings.get("lock") == "create"):
                 return {}
@@ -259,7 +238,7 @@ class ReplicationGuard:
         """
         if (guest := await self._guest(view, jobs[0].guest)) is None:
             return
-        ends = [job.source for job in jobs if _will_turn(view, job)]
+        ends = [job.source for job in jobs if will_turn(view, job)]
         ends += [node for job in jobs for node in (job.target, job.source)]
         others = [node.name for node in view.cluster.nodes] if view.cluster else []
         for node in (*sorted(ends, key=lambda node: node in view.online), *others):
@@ -298,7 +277,7 @@ class ReplicationGuard:
     def _to_remove(self, view: ClusterView, vmid: int) -> list[ReplicationJob]:
         paused = self._paused(vmid)
         jobs = (job for job in view.jobs_of(vmid) if paused and paused.job(job.id))
-        return [job for job in jobs if job.source in view.online or _will_turn(view, job)]
+        return [job for job in jobs if job.source in view.online or will_turn(view, job)]
 
     def _paused(self, vmid: int) -> PausedReplication | None:
         return self.fleet.store.read(paused_replication.by_guest).get(vmid)
@@ -314,13 +293,3 @@ class ReplicationGuard:
         host = self.fleet.store.read(partial(host_of, node=node))
         host_id = host.id if host else None
         await self.fleet.note(NewActivity(event=Event.CLUSTER_REPLICATION, message=message, host_id=host_id))
-
-
-def _will_turn(view: ClusterView, job: ReplicationJob) -> bool:
-    """Whether HA is about to start a replica. If its master has died, it shows no `fence` before that."""
-    state = _ha_state(view, job.guest)
-    return state in _FENCED or (state == "started" and job.source not in view.online)
-
-
-def _ha_state(view: ClusterView, vmid: int) -> str:
-    return service.state if (service := view.service(vmid)) else ""

@@ -92,6 +92,13 @@ class Replicated:
             while self.targets != targets:
                 await wait_for_change(0.2)
 
+    async def until_notified(self):
+        """Return the notification that a node is offline."""
+        with trio.fail_after(self.world.patience):
+            while not (rows := self.world.rows("SELECT message FROM activity WHERE event = 'node.offline'")):
+                await wait_for_change(0.2)
+        return rows[0][0]
+
     async def until_nothing_is_left(self):
         unfinished = partial(self.world.call, "GET", f"{HOST}/leftovers")
         await self.world.when(unfinished, lambda found: not found["leftovers"])
@@ -198,7 +205,8 @@ async def test_ha_starts_a_replica_and_the_node_comes_back_without_any_operation
         lab.take_over(node)
         [third] = {"pve1", "pve2"} - {node}
         await lab.until_targets(**{third: True})
-        assert "Leave pve3 off" not in await lab.provd("status")
+        health = partial(lab.world.call, "GET", "/api/health")
+        await lab.world.when(health, lambda found: "Leave pve3 off" not in str(found))
         with lab.world.cluster.edit() as state:
             state.ha_resources.clear()
         lab.run_jobs()
@@ -242,27 +250,41 @@ async def test_a_provd_that_cannot_pause_a_job_says_to_leave_the_node_off(
         await lab.provd("cluster check")
         refusal.return_value = OUTDATED
         await lab.die()
-        told = "SELECT message FROM activity WHERE event = 'node.offline'"
-        with trio.fail_after(world.patience):
-            while not world.rows(told):
-                await wait_for_change(0.2)
+        notification = await lab.until_notified()
         status, page = await lab.provd("status"), (await world.client.get("/hosts/1")).text
-        for text in (str(world.rows(told)), status, page):
+        for text in (notification, status, page):
             assert ("Leave pve3 off" in text, "Start pve3" in text) == (True, False)
+        assert "pvesr delete" not in status, "a rescue still needs the job"
         lab.take_over("pve2")
+        health = partial(world.call, "GET", "/api/health")
+        advice = str(await world.when(health, lambda found: "pvesr delete" in str(found)))
         if is_corrected:
             refusal.return_value = ""
             await lab.until_targets(pve1=True)
         else:
-            for command in re.findall("`(pvesr .*?)`", str(world.rows(told))):
+            for command in set(re.findall("`(pvesr .*?)`", advice)):
                 assert lab.type(command) == 0
-        health = partial(world.call, "GET", "/api/health")
         await world.when(health, lambda found: "Leave pve3 off" not in str(found))
         with world.cluster.edit() as state:
             state.ha_resources.clear()
         await world.power_on_member(lab.machine)
         lab.run_jobs()
         assert "newest" in [volume.data for volume in contents.owned_by(world.cluster.read(), "pve3", 100)]
+
+
+@pytest.mark.simulated
+@pytest.mark.parametrize("state", ["migrated", "ignored"])
+async def test_a_node_whose_jobs_are_harmless_may_be_started(tmp_path, state):
+    async with replicated(tmp_path) as lab:
+        await lab.provd("cluster check")
+        if state == "migrated":
+            lab.migrate("pve2")
+        else:
+            with lab.world.cluster.edit() as cluster:
+                cluster.ha_resources.append(HaResource(sid="vm:100", node="pve3", state=state))
+        await lab.world.power_off(lab.machine)
+        assert "Start pve3" in await lab.until_notified()
+        assert len(lab.targets) == 2
 
 
 async def test_a_node_that_returns_before_ha_acts_keeps_its_jobs_and_replicas(tmp_path):
