@@ -147,6 +147,8 @@ def _way_to_quorum(reports: Collection[NodeReport]) -> Action:
         return CHECK_CLUSTER
     if dead.reading.is_locked_out:
         return way_back(dead.host, dead.reading)
+    if dead.warning:
+        return _rescue(dead.host, f"Leave {dead.name} off. A rescue can give the quorum back.")
     return _rescue(dead.host, f"Start {dead.name}. If it is dead, a rescue can give the quorum back.")
 
 

@@ -15,28 +15,29 @@ from provd.preflight.replacement.witnesses import ClusterView
 async def read_warnings(admin: ClusterAdmin) -> dict[str, str]:
     """Return the warning for each such node, by its name in lower case. Raises `ClusterFailed`."""
     view = await ClusterView.read(admin)
-    if view.cluster is None or not view.cluster.quorate:  # No guest can move, and no job can be changed.
-        return {}
-    jobs = [
-        job for job in view.jobs or () if not (job.removing or (job.disabled and job.guest in view.paused))
-    ]
+    if view.cluster is None or not view.cluster.quorate:
+        raise ClusterFailed("without quorum, no guest moves and no job changes")
+    # While provd restores a guest, its jobs are only disabled. That is not enough for a guest that runs.
+    waiting = view.paused.keys() - {guest.vmid for guest in view.guests if guest.status == "running"}
+    jobs = [job for job in view.jobs or () if not (job.disabled and job.guest in waiting)]
     suspects, errors = await find_suspects(admin, view, jobs)
     if errors and not suspects:
         raise ClusterFailed("; ".join(errors))
+    needs_key = "" if admin.key is not None else " It needs `provd cluster connect` for that."
     return {
-        node.lower(): _leave_it_off(node, own)
+        node.lower(): f"Leave {node} off until provd has paused the replication that can overwrite newer "
+        f"data there.{needs_key} {_other_way(node, own)}"
         for node in view.cluster.offline
         if (own := [job for job in jobs if job.id in suspects and job.involves(node)])
     }
 
 
-def _leave_it_off(node: str, jobs: Sequence[ReplicationJob]) -> str:
-    """Return the warning. It names no job whose guest is still on the node, because a rescue needs that."""
-    warning = f"Leave {node} off until provd has paused the replication that can overwrite newer data there."
+def _other_way(node: str, jobs: Sequence[ReplicationJob]) -> str:
+    """Return what the owner can do instead. A job whose guest is still on the node stays, for a rescue."""
     if commands := [f"`pvesr delete {job.id} --force`" for job in jobs if job.target == node]:
         return (
-            f"{warning} If it has not done so after a minute, and reports no cause that you can correct, run "
-            f"{' and '.join(commands)} on another node. Save the volumes on {node} before you create such a "
-            "job again."
+            "If it has not done so after a minute, and reports no cause that you can correct, run "
+            f"{' and '.join(commands)} on a node with quorum. Save the volumes on {node} before you create "
+            "such a job again."
         )
-    return f"{warning} HA is about to start a replica."
+    return f"You can also start it if HA has not moved any guest from {node} after five minutes."

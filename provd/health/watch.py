@@ -38,7 +38,7 @@ from provd.store.host_changes import Change, Fleet
 
 SOON, EVERY = 3.0, 20.0
 """Seconds until the first look, and between two. A look takes up to 20 s, and a notification needs two."""
-WARNING_SECONDS = 5.0
+WARNING_SECONDS = 10.0
 """Time limit for the look at the replication jobs while a node is offline."""
 
 GRACE = timedelta(seconds=15)
@@ -216,10 +216,10 @@ class NodeWatch:
         """Find out which offline nodes must stay off. If that fails, the last warnings stay."""
         before, survey = self._warnings, self.monitor.last.survey if self.monitor.last is not None else None
         has_offline_node = any(reading.contact is Contact.OFFLINE for reading in self._current().values())
-        if has_offline_node and survey is not None and survey.replication:
+        if has_offline_node and (survey is None or survey.replication != ()):
             with trio.move_on_after(WARNING_SECONDS), suppress(ClusterFailed):
                 self._warnings = await read_warnings(self.admin)
-        elif survey is not None:
+        else:
             self._warnings = {}
         if self._warnings != before:
             self.fleet.page_signal.notify()

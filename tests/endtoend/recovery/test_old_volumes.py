@@ -258,6 +258,10 @@ async def test_a_provd_that_cannot_pause_a_job_says_to_leave_the_node_off(
         lab.take_over("pve2")
         health = partial(world.call, "GET", "/api/health")
         advice = str(await world.when(health, lambda found: "pvesr delete" in str(found)))
+        await world.member_down("pve1")
+        await world.when(health, lambda found: "no quorum" in str(found))
+        assert "Start pve3" not in await lab.provd("status")
+        await world.member_up("pve1")
         if is_corrected:
             refusal.return_value = ""
             await lab.until_targets(pve1=True)
