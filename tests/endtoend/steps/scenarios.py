@@ -81,6 +81,13 @@ class Scenario:
                 await self.assist()
                 await trio.sleep(0.2)
 
+    async def after_ha(self):
+        """Return the cluster when HA has moved its services. An operation need not wait for that."""
+        with trio.fail_after(TIMEOUT):
+            while (cluster := self.world.cluster.read()).ha_moves_at:
+                await trio.sleep(0.05)
+        return cluster
+
     async def host(self):
         return await self.world.call("GET", HOST)
 
@@ -140,7 +147,7 @@ class Rebuild(Scenario):
         elif await self.leftovers():
             await self.post("repair")
         await self.wait()
-        cluster = self.world.cluster.read()
+        cluster = await self.after_ha()
         assert ((await self.host())["state"], await self.leftovers()) == ("ready", {})
         assert (cluster.nodes[NAME].online, cluster.nodes[NAME].nodeid) == (True, NODEID)
         assert {guest.node for guest in cluster.guests} == {NAME}
@@ -399,9 +406,7 @@ class Update(Rebuild):
         await self.check_whole()
 
     async def check_whole(self):
-        with trio.fail_after(TIMEOUT):
-            while (cluster := self.world.cluster.read()).ha_moves_at:
-                await trio.sleep(0.05)
+        cluster = await self.after_ha()
         assert await self.leftovers() == {}
         assert {guest.node for guest in cluster.guests} == {NAME}
         assert (cluster.ha_maintenance, cluster.ceph_noout, self.machine.wipes()) == ([], [], 0)
