@@ -17,9 +17,7 @@ async def read_warnings(admin: ClusterAdmin) -> dict[str, str]:
     view = await ClusterView.read(admin)
     if view.cluster is None or not view.cluster.quorate:
         raise ClusterFailed("without quorum, no guest moves and no job changes")
-    # While provd restores a guest, its jobs are only disabled. That is not enough for a guest that runs.
-    waiting = view.paused.keys() - {guest.vmid for guest in view.guests if guest.status == "running"}
-    jobs = [job for job in view.jobs or () if not (job.disabled and job.guest in waiting)]
+    jobs = view.jobs or ()
     suspects, errors = await find_suspects(admin, view, jobs)
     if errors and not suspects:
         raise ClusterFailed("; ".join(errors))

@@ -411,8 +411,11 @@ class GuestActions:
             raise ClusterFailed(refusal + (again if self.order.target else f": `{start} --accept-missing`"))
 
     async def _pause_replication(self, look: Look) -> None:
-        if jobs := [job.id for job in look.view.jobs_of(self.order.vmid)]:
-            await self.context.services.replication.pause(self.context.host, look.stored, jobs)
+        """Remove the guest's jobs before it moves, because nothing may depend on a step after that."""
+        guard, vmid = self.context.services.replication, self.order.vmid
+        if jobs := [job.id for job in look.view.jobs_of(vmid)]:
+            await guard.pause(self.context.host, look.stored, jobs)
+            await guard.remove_jobs(vmid, is_leaving=True)
 
     async def _set_came_without(self, keys: Collection[str]) -> None:
         """Before the change, because afterwards the configuration no longer tells."""

@@ -14,7 +14,7 @@ from provd.preflight.replacement.witnesses import ClusterView
 async def read(looks: Looks, order: GuestOrder) -> list[str]:
     """Returns sentences without their full stops."""
     before, context = looks.first.view, looks.context
-    if before.service(order.vmid) is None and not before.jobs_of(order.vmid):
+    if before.service(order.vmid) is None and not before.replica_nodes(order.vmid):
         return []
     try:
         view = await ClusterView.read(context.services.admin)
@@ -25,7 +25,9 @@ async def read(looks: Looks, order: GuestOrder) -> list[str]:
 
 def sentences(view: ClusterView, order: GuestOrder, home: str) -> Iterator[str]:
     """The command is only safe for a guest that a rescue has left with its old disks."""
-    if jobs := [job.id for job in view.jobs_of(order.vmid) if job.disabled]:
+    removed = view.paused[order.vmid].jobs if order.vmid in view.paused else ()
+    disabled = (job for job in view.jobs_of(order.vmid) if job.disabled)
+    if jobs := sorted({job.id for job in removed} | {job.id for job in disabled}):
         yield f"Its replication ({', '.join(jobs)}) stays paused until it has its disks again"
     if (service := view.service(order.vmid)) is None or service.state != "disabled":
         return

@@ -101,25 +101,24 @@ class ReplicationGuard:
         if errors:
             raise ClusterFailed("; ".join(sorted(errors)))
 
-    async def remove_jobs(self, vmid: int) -> None:
+    async def remove_jobs(self, vmid: int, *, is_leaving: bool = False) -> None:
         """Remove the paused jobs of a guest that can migrate, because that also runs a disabled job.
 
-        Only their entries go. All volumes and snapshots stay.
+        If it `is_leaving` its offline node, it can migrate from then on. Only the entries of the jobs go.
+        All volumes and snapshots stay.
         """
         async with self._locks[vmid]:
             if self._paused(vmid) is None:
                 return
             view = await ClusterView.read(self.admin)
-            guest = await self._guest(view, vmid)
-            # A guest whose restore fails goes back to its dead node, and needs its jobs there.
-            if guest is None or guest.config.settings.get("lock") == "create":
+            if (guest := await self._guest(view, vmid)) is None:
                 return
             run, paused = (
                 partial(self._any_node.run, view.online),
                 await self._follow(guest, view.jobs_of(vmid)),
             )
             assert paused is not None
-            for job in self._to_remove(view, vmid):
+            for job in self._to_remove(view, vmid, is_leaving=is_leaving):
                 options = await commands.read_job_options(run, job.id)
                 [before] = (record for record in paused.jobs if record.id == job.id)
                 paused = paused.with_job(evolve(before, is_removed=True, options=options))
@@ -274,10 +273,10 @@ class ReplicationGuard:
             await self.fleet.change(partial(records.save, paused))
         return paused
 
-    def _to_remove(self, view: ClusterView, vmid: int) -> list[ReplicationJob]:
+    def _to_remove(self, view: ClusterView, vmid: int, *, is_leaving: bool = False) -> list[ReplicationJob]:
         paused = self._paused(vmid)
         jobs = (job for job in view.jobs_of(vmid) if paused and paused.job(job.id))
-        return [job for job in jobs if job.source in view.online or will_turn(view, job)]
+        return [job for job in jobs if is_leaving or job.source in view.online or will_turn(view, job)]
 
     def _paused(self, vmid: int) -> PausedReplication | None:
         return self.fleet.store.read(paused_replication.by_guest).get(vmid)

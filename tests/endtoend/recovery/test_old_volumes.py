@@ -5,7 +5,7 @@ import re
 import sqlite3
 from contextlib import asynccontextmanager, closing
 from functools import partial
-from unittest.mock import PropertyMock
+from unittest.mock import PropertyMock, patch
 
 import pytest
 import trio
@@ -433,13 +433,35 @@ async def test_the_old_volume_is_offered_if_the_second_node_dies_too(tmp_path):
         assert "vm-100-disk-0" in await lab.provd("host volumes pve2")
 
 
+@pytest.mark.simulated
+async def test_a_rescue_that_ends_right_after_the_move_leaves_no_job_for_a_migration(tmp_path, simulation):
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        execute, has_moved = simulation.execute, trio.Event()
+
+        async def stop_after_move(*arguments):
+            done = await execute(*arguments)
+            if lab.guest.node != "pve3":
+                has_moved.set()
+                await trio.sleep_forever()
+            return done
+
+        with patch.object(simulation, "execute", stop_after_move):
+            await lab.provd("host rescue pve3 --old-system-is-off -y")
+            await has_moved.wait()
+            await lab.world.kill()
+        await lab.world.power_on_member(lab.machine)
+        lab.migrate("pve3")
+        assert contents.read(lab.world.cluster.read(), "pve3", DISK) == "newest"
+
+
 async def test_after_a_failed_restore_the_jobs_come_back_with_the_node(tmp_path):
     async with replicated(tmp_path) as lab:
         assert lab.type("vzdump 100 --storage nas --compress zstd") == 0
         await lab.die()
         with faulty(lab.world.members["pve1"].root, "qm", "create*", "exit 1"):
             await lab.provd("host rescue pve3 --target 100=pve1 --old-system-is-off -y --wait", status=1)
-        assert lab.targets == {"pve1": False, "pve2": False}
+        assert lab.targets == {}
         await lab.world.power_on_member(lab.machine)
         await lab.until_nothing_is_left()
         assert (lab.data, lab.targets) == ("newest", {"pve1": True, "pve2": True})
