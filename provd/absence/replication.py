@@ -30,8 +30,7 @@ def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
         return None
     if survey.replication is None:
         return facts.unreadable(NAME, "provd could not read the replication jobs.", "replication")
-    if not (jobs := jobs_of(facts)):
-        return None
+    jobs = jobs_of(facts)
     if not absence.leaves:
         jobs = [job for job in jobs if not job.disabled or job.id in facts.away.suspended_jobs]
         if not jobs:
@@ -44,6 +43,11 @@ def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
         )
     reachable = {node.name for node in cluster.nodes if node.online or facts.is_this_host(node.name)}
     last = {job.guest for job in jobs if job.source and job.source not in reachable}
+    last |= {
+        guest.vmid
+        for guest in survey.guests or ()
+        if guest.node not in reachable and (name.lower(), guest.vmid) in facts.away.paused_replicas
+    }
     if last := {vmid for vmid in last if not absence.gives_up(vmid)}:
         names = listed([str(vmid) for vmid in sorted(last)])
         message = f"{name} may have the only copy of these guests, whose node is offline: {names}."
