@@ -67,7 +67,7 @@ def _settings(state):
     for service in state.ha_resources:
         pattern = rf"{service.sid}\b|guest task {service.sid.partition(':')[2]}\b"
         yield (f"HA's care for {service.sid}", pattern), service.state not in ("ignored", "disabled")
-    jobs = Counter(job.guest for job in state.replication if not job.disable)
+    jobs = Counter(job.guest for job in state.replication if not (job.disable or job.removal))
     for guest in state.guests:
         pattern = rf"replication_{guest.vmid}\b|\b{guest.vmid}-\d"
         yield (f"the number of enabled replication jobs of {guest.vmid}", pattern), jobs[guest.vmid]

@@ -59,7 +59,7 @@ def run(monkeypatch):
         monkeypatch.setattr(schedule, "run_on_member", AsyncMock(side_effect=ClusterFailed("no answer")))
         context = AsyncMock()
         context.fleet.store.read = lambda _: []
-        view = SimpleNamespace(service=lambda _: None, jobs_of=lambda _: [])
+        view = SimpleNamespace(service=lambda _: None, replica_nodes=lambda _: set())
         storages = {"nas": StorageDefinition(storage="nas")}
         looks = SimpleNamespace(
             context=context, guests={}, first=SimpleNamespace(servers=SERVERS, storages=storages, view=view)

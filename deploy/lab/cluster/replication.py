@@ -11,6 +11,7 @@ from deploy.lab.runtime import true_time
 def job_row(job: ReplicationJob) -> dict[str, object]:
     """A row of GET /cluster/replication."""
     row = {"id": job.id, "guest": job.guest, "source": job.source, "target": job.target, "type": "local"}
+    row |= {"remove_job": job.removal} if job.removal else {}
     return row | {"disable": 1} if job.disable else row
 
 
@@ -31,6 +32,8 @@ def pvesr(machine: Machine, words: list[str]) -> int:
             _create(state, guest, name, arguments[1]).disable = options.get("disable") == "1"
         elif job is None:
             problem = "" if "force" in options else f"no such job '{name}'"
+        elif job.removal and verb in ("run", "schedule-now"):
+            _delete(state, job, {"keep": "1"} if job.removal == "local" else {})
         elif verb == "run":
             problem = _why_not_run(state, job, machine.read().hostname)
             if guest and not problem:
@@ -70,10 +73,18 @@ def _create(state: ClusterState, guest: Guest | None, name: str, target: str) ->
 
 
 def _delete(state: ClusterState, job: ReplicationJob, options: dict[str, str]) -> None:
-    """Also a disabled job takes its replicas along, unless an option prevents that."""
-    state.replication.remove(job)
+    """Also a disabled job takes its replicas along, unless an option prevents that.
+
+    While one of its nodes is offline, it is only marked.
+    """
     if options.get("force") == "1":
+        state.replication.remove(job)
         return
+    job.removal = "local" if options.get("keep") == "1" else "full"
+    needed = (job.source,) if job.removal == "local" else (job.source, job.target)
+    if any(name in state.nodes and not state.nodes[name].online for name in needed):
+        return
+    state.replication.remove(job)
     for volume in contents.owned_by(state, job.source, job.guest):
         volume.snapshots.pop(job.id, None)
         volume.is_declared = False

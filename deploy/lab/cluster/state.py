@@ -195,6 +195,7 @@ class ReplicationJob:
     complete: bool = True  # the target has a replica
     error: str = ""  # why each run fails
     has_state: bool = True  # the node of its guest knows of a run
+    removal: str = ""  # `full` or `local`: it is deleted with its next run
 
 
 @define(kw_only=True)

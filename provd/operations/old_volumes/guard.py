@@ -60,7 +60,8 @@ class ReplicationGuard:
                 await self.fleet.change(
                     partial(records.record_pause, host, guest, jobs, only_lists=only_lists)
                 )
-                await replication.set_enabled(self.admin, [job.id for job in jobs], enabled=False, avoid="")
+                staying = [job.id for job in jobs if not job.removing]
+                await replication.set_enabled(self.admin, staying, enabled=False, avoid="")
 
     async def check_jobs(
         self, view: ClusterView, *, to_online_nodes: bool = False, waits: bool = True
@@ -69,7 +70,12 @@ class ReplicationGuard:
 
         No guest waits for another. Unless it `waits`, a guest that provd is busy with is an error.
         """
-        jobs = [job for job in view.jobs or () if not job.removing]
+        # A removal that waits for a node deletes the volumes on its target as soon as it can.
+        jobs = [
+            job
+            for job in view.jobs or ()
+            if not (job.removing and {job.source, job.target} <= {*view.online})
+        ]
         self._resumed.difference_update([ends for ends in self._resumed if ends[2] not in view.online])
         suspects, errors = await find_suspects(
             self.admin, view, jobs, self._resumed, to_online_nodes=to_online_nodes
@@ -111,12 +117,17 @@ class ReplicationGuard:
             if self._paused(vmid) is None:
                 return
             view = await ClusterView.read(self.admin)
-            if (guest := await self._guest(view, vmid)) is None:
+            guest, run = await self._guest(view, vmid), partial(self._any_node.run, view.online)
+            # A guest whose restore fails goes back to its dead node, so its record must not follow it yet.
+            if guest is None or (guest.config.settings.get("lock") == "create" and not is_leaving):
                 return
-            run, paused = (
-                partial(self._any_node.run, view.online),
-                await self._follow(guest, view.jobs_of(vmid)),
-            )
+            for job in self._to_remove(view, vmid, is_leaving=is_leaving):
+                if job.removing:
+                    await remains.output_of(run, commands.remove_job_command(job.id))
+                    await self._note(
+                        job.target, f"the replication job {job.id} is removed without its volumes"
+                    )
+            paused = await self._follow(guest, view.jobs_of(vmid))
             assert paused is not None
             for job in self._to_remove(view, vmid, is_leaving=is_leaving):
                 options = await commands.read_job_options(run, job.id)

@@ -237,6 +237,6 @@ async def test_replication_does_not_overwrite_a_system_disk_that_may_have_surviv
             with world.cluster.edit() as state:  # HA also recovers a guest on a node without its disks.
                 state.guests[0].node, state.guests[0].lost = configured_on, ["local-zfs:vm-103-disk-0"]
         assert (await order(world, 103, "replica"))["outcome"] == "done"
-        assert all(job.disable and job.target != "pve3" for job in world.cluster.read().replication)
+        assert world.cluster.read().replication == []
         [left] = (await world.call("GET", "/api/hosts/1/leftovers"))["leftovers"]
         assert "(103-0)" in left["message"]

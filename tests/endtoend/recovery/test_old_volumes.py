@@ -455,6 +455,38 @@ async def test_a_rescue_that_ends_right_after_the_move_leaves_no_job_for_a_migra
         assert contents.read(lab.world.cluster.read(), "pve3", DISK) == "newest"
 
 
+@pytest.mark.simulated
+@pytest.mark.parametrize("has_ha", [False, True])
+async def test_a_removal_that_waits_for_the_dead_node_does_not_delete_its_newer_volume(tmp_path, has_ha):
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources += [HaResource(sid="vm:100", node="pve3")] * has_ha
+        await lab.die()
+        assert run_program(lab.world.cluster.machine_root("pve1"), "pvesr", "delete", "100-1") == 0
+        if has_ha:
+            await lab.until_targets()
+            lab.take_over("pve2")
+        else:
+            await lab.provd("host rescue pve3 --target 100=pve2 --old-system-is-off -y --wait")
+        await lab.world.power_on_member(lab.machine)
+        lab.run_jobs()
+        await lab.until_nothing_is_left()
+        assert "newest" in [
+            volume.data for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)
+        ]
+
+
+@pytest.mark.simulated
+async def test_the_replica_of_a_guest_that_was_not_rescued_stays_protected_without_its_step(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        with faulty(lab.world.members["pve2"].root, "mv", "*100.conf*", "exit 1"):
+            await lab.provd("host rescue pve3 --old-system-is-off -y --wait", status=1)
+        assert (lab.guest.node, lab.targets) == ("pve3", {})
+        await lab.provd("host unfinished pve3 --dismiss replication_100")
+        assert "may have the only copy of these guests" in await lab.provd("preflight pve2", status=3)
+
+
 async def test_after_a_failed_restore_the_jobs_come_back_with_the_node(tmp_path):
     async with replicated(tmp_path) as lab:
         assert lab.type("vzdump 100 --storage nas --compress zstd") == 0
