@@ -54,7 +54,7 @@ def replication(absence: Absence, facts: AbsenceFacts) -> Check | None:
         advice = "Bring their node back, or recover them from their replicas first."
         guests = tuple(one for one in survey.guests or () if one.vmid in last)
         return evolve(blocked(NAME, message, evidence, advice), guests=guests)
-    if absence.purpose is Purpose.REMOVAL and facts.is_online:
+    if jobs and absence.purpose is Purpose.REMOVAL and facts.is_online:
         # Proxmox VE can only remove a replica while its node is online.
         advice = f"Remove them first with {deletion(jobs)}"
         return blocked(NAME, f"{name} has the replication jobs {names}.", evidence, advice)
