@@ -61,6 +61,8 @@ class PausedJob:
     was_enabled: bool
     is_removed: bool = False
     """provd has removed it, or is about to. Otherwise it is only disabled."""
+    stays_removed: bool = False
+    """The owner had ordered its removal, so it does not come back. Its replica is still there."""
     options: tuple[Line, ...] = ()
     """For `pvesr create-local-job`."""
 
@@ -102,7 +104,8 @@ class PausedReplication:
         A removed job to the guest's own node turns around, as a real one does. A job that the owner has
         deleted, or replaced with a new one, is left out.
         """
-        targets = {job.id: job.target for job in existing if not job.removing}
+        ordered = {job.id for job in self.jobs if job.stays_removed}
+        targets = {job.id: job.target for job in existing if not job.removing or job.id in ordered}
         taken_ids = {job.id for job in existing} | {job.id for job in self.jobs}
         taken_nodes = {guest_node, *targets.values()}
         jobs, missing = [], []

@@ -19,7 +19,7 @@ from provd.domain.errors import ClusterFailed, Conflict, SshFailed
 from provd.domain.hosts import Host
 from provd.domain.rescue.replication import PausedJob, PausedReplication
 from provd.operations.old_volumes import records
-from provd.operations.old_volumes.suspects import FENCED, find_suspects, ha_state, will_turn
+from provd.operations.old_volumes.suspects import FENCED, find_suspects, ha_state, removal_waits, will_turn
 from provd.operations.old_volumes.volumes import (
     AnyNode,
     GuestVolumes,
@@ -70,12 +70,7 @@ class ReplicationGuard:
 
         No guest waits for another. Unless it `waits`, a guest that provd is busy with is an error.
         """
-        # A removal that waits for a node deletes the volumes on its target as soon as it can.
-        jobs = [
-            job
-            for job in view.jobs or ()
-            if not (job.removing and {job.source, job.target} <= {*view.online})
-        ]
+        jobs = [job for job in view.jobs or () if not job.removing or removal_waits(view, job)]
         self._resumed.difference_update([ends for ends in self._resumed if ends[2] not in view.online])
         suspects, errors = await find_suspects(
             self.admin, view, jobs, self._resumed, to_online_nodes=to_online_nodes
@@ -121,12 +116,6 @@ class ReplicationGuard:
             # A guest whose restore fails goes back to its dead node, so its record must not follow it yet.
             if guest is None or (guest.config.settings.get("lock") == "create" and not is_leaving):
                 return
-            for job in self._to_remove(view, vmid, is_leaving=is_leaving):
-                if job.removing:
-                    await remains.output_of(run, commands.remove_job_command(job.id))
-                    await self._note(
-                        job.target, f"the replication job {job.id} is removed without its volumes"
-                    )
             paused = await self._follow(guest, view.jobs_of(vmid))
             assert paused is not None
             for job in self._to_remove(view, vmid, is_leaving=is_leaving):
@@ -224,6 +213,9 @@ class ReplicationGuard:
         job = next((job for job in paused.jobs if job.target == target), None) if paused else None
         if paused is None or guest is None or job is None:
             return ""
+        if job.stays_removed:
+            await self.fleet.change(partial(records.save, paused.without_job(job.id)))
+            return ""
         # A job that still exists has to wait too: a migration runs it even if it is disabled.
         if target != guest.node and (reason := await volumes.why_no_job(target)):
             return reason
@@ -239,7 +231,7 @@ class ReplicationGuard:
 
     def _not_yet_paused(self, vmid: int, jobs: Sequence[ReplicationJob]) -> list[ReplicationJob]:
         paused = self._paused(vmid) if jobs else None
-        return [job for job in jobs if not (job.disabled and paused and paused.job(job.id))]
+        return [job for job in jobs if not ((job.disabled or job.removing) and paused and paused.job(job.id))]
 
     async def _pause_suspects(self, view: ClusterView, jobs: Sequence[ReplicationJob]) -> None:
         """Pause jobs of one guest. The unfinished step goes to one of their ends, at best an offline one.

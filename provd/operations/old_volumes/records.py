@@ -62,7 +62,9 @@ def record_pause(
     for job in jobs:
         if paused.job(job.id) is None:
             was_enabled = not job.disabled or job.id in leftovers.suspended_jobs(db)
-            paused = paused.with_job(PausedJob(id=job.id, target=job.target, was_enabled=was_enabled))
+            paused = paused.with_job(
+                PausedJob(id=job.id, target=job.target, was_enabled=was_enabled, stays_removed=job.removing)
+            )
     paused_replication.put(db, paused)
     message = _message(paused, host, ())
     leftovers.set_aside(db, host.id, vmid, [job.id for job in jobs], message)
@@ -93,7 +95,7 @@ def describe(vmid: int, reasons: Sequence[str], protected: Collection[str], chan
 
 
 def _message(paused: PausedReplication, host: Host, reasons: Sequence[str]) -> str:
-    if jobs := ", ".join(job.id for job in paused.jobs):
+    if jobs := ", ".join(job.id for job in paused.jobs if not job.stays_removed):
         text = (
             f"provd has paused the replication of guest {paused.vmid} ({jobs}), so that it overwrites no "
             "newer data. Each job comes back by itself when both of its nodes are online and the old "

@@ -45,5 +45,10 @@ def will_turn(view: ClusterView, job: ReplicationJob) -> bool:
     return state in FENCED or (state == "started" and job.source not in view.online)
 
 
+def removal_waits(view: ClusterView, job: ReplicationJob) -> bool:
+    """Whether the removal of a job can still turn around. It then deletes the volumes on its new target."""
+    return will_turn(view, job) or not {job.source, job.target}.issubset(view.online)
+
+
 def ha_state(view: ClusterView, vmid: int) -> str:
     return service.state if (service := view.service(vmid)) else ""

@@ -471,15 +471,19 @@ async def test_a_removal_that_waits_for_the_dead_node_does_not_delete_its_newer_
         await lab.world.power_on_member(lab.machine)
         lab.run_jobs()
         await lab.until_nothing_is_left()
+        assert lab.targets == {"pve1": True}
         assert "newest" in [
             volume.data for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)
         ]
 
 
 @pytest.mark.simulated
-async def test_the_replica_of_a_guest_that_was_not_rescued_stays_protected_without_its_step(tmp_path):
+@pytest.mark.parametrize("is_job_deleted", [False, True])
+async def test_the_replica_of_a_guest_that_was_not_rescued_stays_protected(tmp_path, is_job_deleted):
     async with replicated(tmp_path) as lab:
         await lab.die()
+        if is_job_deleted:
+            assert run_program(lab.world.cluster.machine_root("pve1"), "pvesr", "delete", "100-1") == 0
         with faulty(lab.world.members["pve2"].root, "mv", "*100.conf*", "exit 1"):
             await lab.provd("host rescue pve3 --old-system-is-off -y --wait", status=1)
         assert (lab.guest.node, lab.targets) == ("pve3", {})
