@@ -95,8 +95,8 @@ def _other_way(host: Host, owed: frozenset[str]) -> str:
         return ""
     if step := next((step.name for step in _NEED_A_RESTART if step.name in owed), None):
         return (
-            f". Correct the cause, and run `provd host restart {host.hostname}`, "
-            "with `--unpin-kernel` if an old kernel is pinned. "
+            f". Correct the cause, and run `provd host restart {host.hostname}`. "
+            f"If an old kernel is pinned, run `provd host restart --unpin-kernel {host.hostname}` instead. "
             f"To do without that restart, run `provd host unfinished {host.hostname} --dismiss {step}`"
         )
     return ". Each step says what it waits for"
