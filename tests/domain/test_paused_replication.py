@@ -42,3 +42,11 @@ def test_paused_jobs_follow_the_guest_and_the_changes_of_the_owner(node, existin
     paused = PausedReplication(vmid=100, settings={}, nodes=("pve1", "pve2", "pve3"), jobs=jobs)
     now = [ReplicationJob(id=job, guest=100, source=node, target=target) for job, target in existing.items()]
     assert {job.id: job.target for job in paused.following(node, now).jobs} == expected
+
+
+def test_a_job_whose_removal_was_interrupted_stays_in_the_record_when_it_turns_around():
+    job = PausedJob(id="100-0", target="pve3", was_enabled=True, is_removed=True)
+    paused = PausedReplication(vmid=100, settings={}, nodes=("pve2", "pve3"), jobs=(job,))
+    turned = ReplicationJob(id="100-0", guest=100, source="pve3", target="pve2", disabled=True)
+    [followed] = paused.following("pve3", [turned]).jobs
+    assert (followed.id, followed.target, followed.was_enabled) == ("100-0", "pve2", True)

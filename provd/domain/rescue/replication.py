@@ -106,11 +106,14 @@ class PausedReplication:
         """
         ordered = {job.id for job in self.jobs if job.stays_removed}
         targets = {job.id: job.target for job in existing if not job.removing or job.id in ordered}
+        # provd can stop between its record and the removal. Such a job is still there, and can turn around.
+        inactive = {job.id for job in existing if not job.is_active}
         taken_ids = {job.id for job in existing} | {job.id for job in self.jobs}
         taken_nodes = {guest_node, *targets.values()}
         jobs, missing = [], []
         for job in self.jobs:
-            if job.id in targets and (not job.is_removed or targets[job.id] == job.target):
+            has_turned = job.id in inactive and job.target == guest_node
+            if job.id in targets and (not job.is_removed or has_turned or targets[job.id] == job.target):
                 jobs.append(evolve(job, target=targets[job.id]))
             elif job.is_removed:
                 missing.append(job)
