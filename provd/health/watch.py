@@ -16,6 +16,7 @@ from provd.cluster.ssh.member_keys import reported_keys
 from provd.cluster.status.monitor import ClusterMonitor
 from provd.domain.activity import Event, Level, NewActivity
 from provd.domain.cluster import residents
+from provd.domain.cluster.cluster import Survey
 from provd.domain.duties import Duty
 from provd.domain.errors import ClusterFailed, SshFailed, StoreError
 from provd.domain.health import Contact, Health, Reading, Status, health_of, lost_votes
@@ -83,6 +84,10 @@ class NodeWatch:
         self.servers = ServerRecorder(self.fleet, self.connection, self.admin, self.monitor)
         self.guests = GuestList(self.fleet, self.connection, self.monitor)
         self.history = NodeHistory(self.fleet.store)
+
+    @property
+    def _survey(self) -> Survey | None:
+        return self.monitor.last.survey if self.monitor.last is not None else None
 
     def _current(self) -> Mapping[str, Reading]:
         return self._in_memory or self.fleet.store.read_cached(node_readings.everyone)
@@ -170,7 +175,7 @@ class NodeWatch:
 
     def _is_calm(self) -> bool:
         """No operation runs, and neither the last survey nor the last look has found HA maintenance."""
-        survey = self.monitor.last.survey if self.monitor.last is not None else None
+        survey = self._survey
         if survey is None or survey.ha_maintenance != frozenset() or self._active():
             return False
         return not any(one.ha_maintenance for one in self.fleet.store.read(node_readings.everyone).values())
@@ -214,7 +219,7 @@ class NodeWatch:
 
     async def _read_warnings(self) -> None:
         """Find out which offline nodes must stay off. If that fails, the last warnings stay."""
-        before, survey = self._warnings, self.monitor.last.survey if self.monitor.last is not None else None
+        before, survey = self._warnings, self._survey
         has_offline_node = any(reading.contact is Contact.OFFLINE for reading in self._current().values())
         if has_offline_node and (survey is None or survey.replication != ()):
             with trio.move_on_after(WARNING_SECONDS), suppress(ClusterFailed):
@@ -252,7 +257,7 @@ class NodeWatch:
                 await self._update(name, partial(self._as_surveyed, name))
 
     def _as_surveyed(self, name: str, old: Reading) -> Reading:
-        survey = self.monitor.last.survey if self.monitor.last is not None else None
+        survey = self._survey
         if survey is None or survey.cluster is None or (node := survey.cluster.node(name)) is None:
             return old
         guests = old.guests

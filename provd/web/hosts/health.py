@@ -242,10 +242,10 @@ def _failed(db: Db, host: Host) -> Concern:
     if kind is Kind.REPLACE and host.retry_until is None:
         message = f"{host.hostname} is not back: its replacement did not finish."
         action = on_page(host, "Replace…", "replace", "#replace", "Its page says why.")
-    elif cannot_be_added_again(db, host.id) and host.retry_until is None:
-        action = on_page(host, "See why", "show", advice=MARK_AS_READY)
     elif kind is Kind.ADD and host.retry_until is None:
         advice = f"To go on, run `provd host join --onto {host.ip} --name {host.hostname}`."
+        if cannot_be_added_again(db, host.id):
+            advice = MARK_AS_READY
         action = on_page(host, "See why", "show", advice=advice)
     return Concern(name="failed", message=message, action=action, host=host, is_urgent=True, event=None)
 
