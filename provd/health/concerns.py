@@ -103,27 +103,33 @@ def on_page(host: Host, label: str, command: str, part: str = "", advice: str = 
 
 def way_back(host: Host | None, reading: Reading, *, was_rescued: bool = False, warning: str = "") -> Action:
     """Return the next step for a node that is not online. A `warning` replaces the advice to start it."""
+    action = _next_step(host, reading, was_rescued=was_rescued, may_start=not warning)
+    return evolve(action, advice=f"{warning} {action.advice}".strip())
+
+
+def _next_step(host: Host | None, reading: Reading, *, was_rescued: bool, may_start: bool) -> Action:
     contact = reading.contact
-    if warning:
-        return evolve(way_back(host, reading, was_rescued=was_rescued), advice=warning)
     if host is None or contact in (Contact.CUT_OFF, Contact.UNKNOWN):
         return CHECK_CLUSTER
+    name = host.hostname
     if contact is Contact.UNLISTED:
         advice = "If no machine will take its place, remove the host instead, with its saved settings."
     elif reading.is_locked_out:
-        advice = f"The old system of {host.hostname} is locked out of the cluster. Finish its replacement."
+        advice = f"The old system of {name} is locked out of the cluster. Finish its replacement."
     elif contact is not Contact.OFFLINE or not any(one.is_down for one in reading.guests):
-        advice = f"Start {host.hostname}, or replace it if it is dead."
+        advice = (
+            f"Start {name}, or replace it if it is dead." if may_start else f"Replace {name} if it is dead."
+        )
         if was_rescued and contact is Contact.OFFLINE:
-            advice = f"The rescue is done. Fix or replace {host.hostname}."
+            advice = f"The rescue is done. Fix or replace {name}."
     elif was_rescued:
-        why = f"`provd host rescue {host.hostname} --dry-run` shows what the remaining guests need."
-        advice = f"{why} Keep the disks of {host.hostname} when you fix or replace it."
+        why = f"`provd host rescue {name} --dry-run` shows what the remaining guests need."
+        advice = f"{why} Keep the disks of {name} when you fix or replace it."
         # Those disks may have the only copy of a guest, so the button does not open the dialog that erases.
         return on_page(host, "Bring the node back", "replace", "#outage", advice)
     else:
-        advice = f"Start {host.hostname}. If it is dead, rescue its guests now, and replace it later."
-        return _rescue(host, advice)
+        start = f"Start {name}. If it" if may_start else f"If {name}"
+        return _rescue(host, f"{start} is dead, rescue its guests now, and replace it later.")
     return on_page(host, "Replace…", "replace", "#replace", advice)
 
 
@@ -146,9 +152,9 @@ def _way_to_quorum(reports: Collection[NodeReport]) -> Action:
     if dead.host is None or dead.reading.contact is not Contact.OFFLINE or not dead.health.is_trouble:
         return CHECK_CLUSTER
     if dead.reading.is_locked_out:
-        return way_back(dead.host, dead.reading)
+        return way_back(dead.host, dead.reading, warning=dead.warning)
     if dead.warning:
-        return _rescue(dead.host, f"Leave {dead.name} off. A rescue can give the quorum back.")
+        return _rescue(dead.host, f"{dead.warning} A rescue can give the quorum back.")
     return _rescue(dead.host, f"Start {dead.name}. If it is dead, a rescue can give the quorum back.")
 
 

@@ -29,7 +29,7 @@ from provd.health.guest_list import GuestList
 from provd.health.history import NodeHistory
 from provd.health.moves import running_again, thought_off
 from provd.health.servers.recorder import ServerRecorder
-from provd.health.unpaused_jobs import read_warnings
+from provd.health.unpaused_jobs import StartWarnings
 from provd.health.visits import NodeVisits, Update
 from provd.store import operations
 from provd.store.cluster import accounts, members, node_readings, signs_of_life
@@ -39,8 +39,6 @@ from provd.store.host_changes import Change, Fleet
 
 SOON, EVERY = 3.0, 20.0
 """Seconds until the first look, and between two. A look takes up to 20 s, and a notification needs two."""
-WARNING_SECONDS = 10.0
-"""Time limit for the look at the replication jobs while a node is offline."""
 
 GRACE = timedelta(seconds=15)
 """A restart of corosync or pveproxy takes less."""
@@ -75,8 +73,7 @@ class NodeWatch:
     """Why the last look could not be saved, if it could not. The stored health is outdated then."""
     _in_memory: Mapping[str, Reading] | None = field(init=False, default=None)
     """The readings that could not be saved."""
-    _warnings: Mapping[str, str] = field(init=False, factory=dict)
-    """Why an offline node must not be started now, by its name."""
+    _warnings: StartWarnings = field(init=False)
     _recording: trio.Lock = field(init=False, factory=trio.Lock)
 
     def __attrs_post_init__(self) -> None:
@@ -84,6 +81,7 @@ class NodeWatch:
         self.servers = ServerRecorder(self.fleet, self.connection, self.admin, self.monitor)
         self.guests = GuestList(self.fleet, self.connection, self.monitor)
         self.history = NodeHistory(self.fleet.store)
+        self._warnings = StartWarnings(self.admin)
 
     @property
     def _survey(self) -> Survey | None:
@@ -100,9 +98,7 @@ class NodeWatch:
             found = self.fleet.store.read(partial(nodes.reports, unsaved=self._in_memory))
         # The survey after a rescue counts at once, not only after the next look.
         offline = {
-            name: evolve(
-                one, reading=self._as_surveyed(name, one.reading), warning=self._warnings.get(name, "")
-            )
+            name: evolve(one, reading=self._as_surveyed(name, one.reading), warning=self._warning(name))
             for name, one in found.items()
             if one.reading.contact is Contact.OFFLINE
         }
@@ -204,7 +200,7 @@ class NodeWatch:
             self._last_status = found.best.status if found.best is not None else None
             known = [one.name.lower() for one in self.connection.known.listed_last()]
             decide = partial(
-                _after_poll, found=found, known=known, excused=excused, at=now(), warnings=self._warnings
+                _after_poll, found=found, known=known, excused=excused, at=now(), warning_of=self._warning
             )
             old = read(self._readings)
             notes = await self._record(decide)
@@ -217,16 +213,12 @@ class NodeWatch:
                 await self._read_warnings()
             return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(new.values())
 
+    def _warning(self, name: str) -> str:
+        return self._warnings.of(name, self._survey)
+
     async def _read_warnings(self) -> None:
-        """Find out which offline nodes must stay off. If that fails, the last warnings stay."""
-        before, survey = self._warnings, self._survey
-        has_offline_node = any(reading.contact is Contact.OFFLINE for reading in self._current().values())
-        if has_offline_node and (survey is None or survey.replication != ()):
-            with trio.move_on_after(WARNING_SECONDS), suppress(ClusterFailed):
-                self._warnings = await read_warnings(self.admin)
-        else:
-            self._warnings = {}
-        if self._warnings != before:
+        offline = [name for name, reading in self._current().items() if reading.contact is Contact.OFFLINE]
+        if await self._warnings.update(offline, self._survey):
             self.fleet.page_signal.notify()
 
     async def _accept_certificate(self, member: RememberedMember) -> bool:
@@ -295,7 +287,7 @@ def _after_poll(
     known: Collection[str],
     excused: Collection[str],
     at: datetime,
-    warnings: Mapping[str, str],
+    warning_of: Callable[[str], str],
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
     best = found.best
     listed = [node.name.lower() for node in best.status.nodes] if best is not None else known
@@ -315,7 +307,8 @@ def _after_poll(
             )
             reading = evolve(reading, announced=None)
         elif is_missed and was_missed and _is_news(reading, health.status, at):
-            notes.append(_activity(name, host, _missed(host, reading, health, warnings.get(name, ""))))
+            warning = warning_of(name) if reading.contact is Contact.OFFLINE else ""
+            notes.append(_activity(name, host, _missed(host, reading, health, warning)))
             reading = evolve(reading, announced=health.status)
         elif is_missed != was_missed and not reading.expected:  # Open pages follow the activity.
             notes.append(_activity(name, host, (Event.NODE_SEEN, Level.INFO, health.message)))

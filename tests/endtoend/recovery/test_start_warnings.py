@@ -1,0 +1,169 @@
+"""provd says whether an offline node may be started, and an owner who follows that advice loses nothing."""
+
+import re
+from functools import partial
+from unittest.mock import PropertyMock
+
+import pytest
+import trio
+
+from deploy.lab.cluster import contents
+from deploy.lab.cluster.state import HaResource
+from endtoend.recovery.test_old_volumes import DISK, replicated
+from endtoend.world import patch_daemons
+from provd.cluster.changes import ClusterAdmin
+from provd.domain.errors import ClusterFailed
+from provd.domain.rescue.replication import WITHOUT_PROVD
+from provd.recovery.authority import OUTDATED, CheckedAuthority
+
+
+async def until_health(lab, condition):
+    health = partial(lab.world.call, "GET", "/api/health")
+    return str(await lab.world.when(health, lambda found: condition(str(found))))
+
+
+async def check_that_the_newest_data_outlives_the_start(lab):
+    await lab.world.power_on_member(lab.machine)
+    lab.run_jobs()
+    assert "newest" in [volume.data for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)]
+
+
+async def take_over_without_provd(lab):
+    await lab.world.kill()
+    lab.write("newest")
+    await lab.world.power_off(lab.machine)
+    lab.take_over("pve2")
+
+
+@pytest.mark.simulated
+async def test_without_provd_the_advised_removal_of_the_job_keeps_the_newer_data(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await take_over_without_provd(lab)
+        [job] = [job for job in lab.world.cluster.read().replication if job.target == "pve3"]
+        assert lab.type(WITHOUT_PROVD.split("`")[3].replace("JOBID", job.id)) == 0
+        await lab.world.power_on_member(lab.machine)
+        lab.run_jobs()
+        lab.migrate("pve3")
+        assert contents.read(lab.world.cluster.read(), "pve3", DISK) == "newest"
+
+
+@pytest.mark.simulated
+@pytest.mark.parametrize("is_corrected", [True, False])
+async def test_a_provd_that_cannot_pause_a_job_says_to_leave_the_node_off(
+    tmp_path, monkeypatch, is_corrected
+):
+    refusal = PropertyMock(return_value="")
+    patch_daemons(monkeypatch, lambda patch: patch.setattr(CheckedAuthority, "refusal", refusal))
+    async with replicated(tmp_path) as lab:
+        world = lab.world
+        with world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        await lab.provd("cluster check")
+        refusal.return_value = OUTDATED
+        await lab.die()
+        notification = await lab.until_notified()
+        status, page = await lab.provd("status"), (await world.client.get("/hosts/1")).text
+        for text in (notification, status, page):
+            assert ("Leave pve3 off" in text, "Start pve3" in text) == (True, False)
+        assert "rescue its guests now" in status
+        assert "pvesr delete" not in status, "a rescue still needs the job"
+        lab.take_over("pve2")
+        advice = await until_health(lab, lambda text: "pvesr delete" in text)
+        await world.member_down("pve1")
+        await until_health(lab, lambda text: "no quorum" in text)
+        assert "Start pve3" not in await lab.provd("status")
+        await world.member_up("pve1")
+        if is_corrected:
+            refusal.return_value = ""
+            await lab.until_targets(pve1=True)
+        else:
+            for command in set(re.findall("`(pvesr .*?)`", advice)):
+                assert lab.type(command) == 0
+        await until_health(lab, lambda text: "Leave pve3 off" not in text)
+        with world.cluster.edit() as state:
+            state.ha_resources.clear()
+        await check_that_the_newest_data_outlives_the_start(lab)
+
+
+@pytest.mark.simulated
+@pytest.mark.parametrize("state", ["migrated", "ignored"])
+async def test_a_node_whose_jobs_are_harmless_may_be_started(tmp_path, state):
+    async with replicated(tmp_path) as lab:
+        await lab.provd("cluster check")
+        if state == "migrated":
+            lab.migrate("pve2")
+        else:
+            with lab.world.cluster.edit() as cluster:
+                cluster.ha_resources.append(HaResource(sid="vm:100", node="pve3", state=state))
+        await lab.world.power_off(lab.machine)
+        assert "Start pve3" in await lab.until_notified()
+        assert len(lab.targets) == 2
+
+
+@pytest.mark.simulated
+async def test_a_node_that_brings_the_quorum_back_may_be_started(tmp_path):
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        await lab.world.kill()
+        await lab.world.member_down("pve1")
+        await lab.world.power_off(lab.machine)
+        await lab.world.start()
+        assert "Leave" not in await until_health(lab, lambda text: "Start pve3" in text)
+
+
+@pytest.mark.simulated
+async def test_a_job_that_has_turned_is_found_without_quorum(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await take_over_without_provd(lab)
+        await lab.world.member_down("pve1")
+        await lab.world.start()
+        assert "Start pve3" not in await until_health(lab, lambda text: "Leave pve3 off" in text)
+
+
+@pytest.mark.simulated
+async def test_jobs_that_provd_cannot_check_are_left_to_the_owner(tmp_path, monkeypatch):
+    async def fail(_admin, node):
+        await trio.lowlevel.checkpoint()
+        raise ClusterFailed(f"{node} does not answer")
+
+    patch_daemons(monkeypatch, lambda patch: patch.setattr(ClusterAdmin, "jobs_without_run", fail))
+    async with replicated(tmp_path) as lab:
+        await take_over_without_provd(lab)
+        await lab.world.start()
+        notification = await lab.until_notified()
+        for text in (notification, await lab.provd("status")):
+            assert ("not checked the replication to pve3" in text, "Start pve3" in text) == (True, False)
+        [job] = [job for job in lab.world.cluster.read().replication if job.target == "pve3"]
+        assert lab.type(re.search("`(pvesr delete .*?)`", notification)[1].replace("JOBID", job.id)) == 0
+        await until_health(lab, lambda text: "not checked the replication" not in text)
+        await check_that_the_newest_data_outlives_the_start(lab)
+
+
+@pytest.mark.simulated
+async def test_a_node_whose_guests_ha_has_not_moved_may_be_started_after_five_minutes(tmp_path, monkeypatch):
+    refusal = PropertyMock(return_value="")
+    patch_daemons(monkeypatch, lambda patch: patch.setattr(CheckedAuthority, "refusal", refusal))
+    async with replicated(tmp_path) as lab:
+        with lab.world.cluster.edit() as state:
+            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
+        refusal.return_value = OUTDATED
+        await lab.die()
+        assert "after five minutes" in await lab.until_notified()
+        await trio.sleep(300)
+        assert lab.guest.node == "pve3"
+        await check_that_the_newest_data_outlives_the_start(lab)
+        assert (lab.data, lab.targets) == ("newest", {"pve1": True, "pve2": True})
+
+
+async def test_a_provd_without_a_key_pauses_the_job_once_it_is_connected(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await take_over_without_provd(lab)
+        for key in ("cluster_token_file", "cluster_ssh_key_file"):
+            lab.world.configure(lambda document, key=key: document["credentials"].pop(key))
+        await lab.world.start()
+        await until_health(lab, lambda text: "It needs `provd cluster connect`" in text)
+        (password := tmp_path / "password").write_text(lab.world.password)
+        await lab.provd(f"cluster connect --password-file {password}")
+        await until_health(lab, lambda text: "Leave pve3 off" not in text)
+        await check_that_the_newest_data_outlives_the_start(lab)
