@@ -26,8 +26,8 @@ async def read(looks: Looks, order: GuestOrder) -> list[str]:
 def sentences(view: ClusterView, order: GuestOrder, home: str) -> Iterator[str]:
     """The command is only safe for a guest that a rescue has left with its old disks."""
     paused = view.paused[order.vmid].jobs if order.vmid in view.paused else ()
-    disabled = (job for job in view.jobs_of(order.vmid) if job.disabled)
-    if jobs := sorted({job.id for job in paused} | {job.id for job in disabled}):
+    disabled = (job for job in view.jobs_of(order.vmid) if job.disabled and not job.removing)
+    if jobs := sorted({job.id for job in paused if not job.stays_removed} | {job.id for job in disabled}):
         yield f"Its replication ({', '.join(jobs)}) stays paused until it has its disks again"
     if (service := view.service(order.vmid)) is None or service.state != "disabled":
         return

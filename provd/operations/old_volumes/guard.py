@@ -114,7 +114,9 @@ class ReplicationGuard:
             view = await ClusterView.read(self.admin)
             guest, run = await self._guest(view, vmid), partial(self._any_node.run, view.online)
             # A guest whose restore fails goes back to its dead node, so its record must not follow it yet.
-            if guest is None or (guest.config.settings.get("lock") == "create" and not is_leaving):
+            # Its lock prevents a migration, but not the run of a job that is marked for removal.
+            is_urgent = is_leaving or any(job.removing for job in self._to_remove(view, vmid))
+            if guest is None or (guest.config.settings.get("lock") == "create" and not is_urgent):
                 return
             paused = await self._follow(guest, view.jobs_of(vmid))
             assert paused is not None

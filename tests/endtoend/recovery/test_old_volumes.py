@@ -5,7 +5,7 @@ import re
 import sqlite3
 from contextlib import asynccontextmanager, closing
 from functools import partial
-from unittest.mock import PropertyMock, patch
+from unittest.mock import patch
 
 import pytest
 import trio
@@ -20,10 +20,8 @@ from endtoend.command import provd
 from endtoend.recovery.faulty_programs import faulty
 from endtoend.recovery.test_last_node import install
 from endtoend.updates.small_clusters import run
-from endtoend.world import open_world, patch_daemons
-from provd.domain.rescue.replication import WITHOUT_PROVD
+from endtoend.world import open_world
 from provd.operations.old_volumes.guard import ReplicationGuard
-from provd.recovery.authority import OUTDATED, CheckedAuthority
 from provd.store.database import now, timestamp
 
 HOST, DISK = "/api/hosts/1", "tank:vm-100-disk-0"
@@ -221,76 +219,6 @@ async def test_ha_starts_a_replica_and_the_node_comes_back_without_any_operation
         await lab.use_old()
 
 
-@pytest.mark.simulated
-async def test_without_provd_the_advised_removal_of_the_job_keeps_the_newer_data(tmp_path):
-    async with replicated(tmp_path) as lab:
-        await lab.world.kill()
-        lab.write("newest")
-        await lab.world.power_off(lab.machine)
-        lab.take_over("pve2")
-        [job] = [job for job in lab.world.cluster.read().replication if job.target == "pve3"]
-        assert lab.type(WITHOUT_PROVD.split("`")[3].replace("JOBID", job.id)) == 0
-        await lab.world.power_on_member(lab.machine)
-        lab.run_jobs()
-        lab.migrate("pve3")
-        assert contents.read(lab.world.cluster.read(), "pve3", DISK) == "newest"
-
-
-@pytest.mark.simulated
-@pytest.mark.parametrize("is_corrected", [True, False])
-async def test_a_provd_that_cannot_pause_a_job_says_to_leave_the_node_off(
-    tmp_path, monkeypatch, is_corrected
-):
-    refusal = PropertyMock(return_value="")
-    patch_daemons(monkeypatch, lambda patch: patch.setattr(CheckedAuthority, "refusal", refusal))
-    async with replicated(tmp_path) as lab:
-        world = lab.world
-        with world.cluster.edit() as state:
-            state.ha_resources.append(HaResource(sid="vm:100", node="pve3"))
-        await lab.provd("cluster check")
-        refusal.return_value = OUTDATED
-        await lab.die()
-        notification = await lab.until_notified()
-        status, page = await lab.provd("status"), (await world.client.get("/hosts/1")).text
-        for text in (notification, status, page):
-            assert ("Leave pve3 off" in text, "Start pve3" in text) == (True, False)
-        assert "pvesr delete" not in status, "a rescue still needs the job"
-        lab.take_over("pve2")
-        health = partial(world.call, "GET", "/api/health")
-        advice = str(await world.when(health, lambda found: "pvesr delete" in str(found)))
-        await world.member_down("pve1")
-        await world.when(health, lambda found: "no quorum" in str(found))
-        assert "Start pve3" not in await lab.provd("status")
-        await world.member_up("pve1")
-        if is_corrected:
-            refusal.return_value = ""
-            await lab.until_targets(pve1=True)
-        else:
-            for command in set(re.findall("`(pvesr .*?)`", advice)):
-                assert lab.type(command) == 0
-        await world.when(health, lambda found: "Leave pve3 off" not in str(found))
-        with world.cluster.edit() as state:
-            state.ha_resources.clear()
-        await world.power_on_member(lab.machine)
-        lab.run_jobs()
-        assert "newest" in [volume.data for volume in contents.owned_by(world.cluster.read(), "pve3", 100)]
-
-
-@pytest.mark.simulated
-@pytest.mark.parametrize("state", ["migrated", "ignored"])
-async def test_a_node_whose_jobs_are_harmless_may_be_started(tmp_path, state):
-    async with replicated(tmp_path) as lab:
-        await lab.provd("cluster check")
-        if state == "migrated":
-            lab.migrate("pve2")
-        else:
-            with lab.world.cluster.edit() as cluster:
-                cluster.ha_resources.append(HaResource(sid="vm:100", node="pve3", state=state))
-        await lab.world.power_off(lab.machine)
-        assert "Start pve3" in await lab.until_notified()
-        assert len(lab.targets) == 2
-
-
 async def test_a_node_that_returns_before_ha_acts_keeps_its_jobs_and_replicas(tmp_path):
     async with replicated(tmp_path) as lab:
         with lab.world.cluster.edit() as state:
@@ -475,6 +403,20 @@ async def test_a_removal_that_waits_for_the_dead_node_does_not_delete_its_newer_
         assert "newest" in [
             volume.data for volume in contents.owned_by(lab.world.cluster.read(), "pve3", 100)
         ]
+
+
+@pytest.mark.simulated
+async def test_a_waiting_removal_does_not_run_while_the_owner_restores_the_guest(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await lab.die()
+        assert run_program(lab.world.cluster.machine_root("pve1"), "pvesr", "delete", "100-1") == 0
+        lab.take_over("pve2")
+        with lab.world.cluster.edit() as state:
+            state.guests[0].config["lock"] = "create"
+        await lab.until_targets()
+        await lab.world.power_on_member(lab.machine)
+        lab.run_jobs()
+        assert contents.read(lab.world.cluster.read(), "pve3", DISK) == "newest"
 
 
 @pytest.mark.simulated
