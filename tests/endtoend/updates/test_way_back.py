@@ -1,5 +1,6 @@
 """An update that breaks something stops there, and a bad kernel strands no member."""
 
+import re
 from functools import partial
 
 import pytest
@@ -11,6 +12,7 @@ from deploy.lab.machine.packages import KERNEL, NEW_KERNEL, OFFER, TOOLS, offer_
 from deploy.lab.machine.root_directory import write_file
 from endtoend.cluster.test_members import cluster_with
 from endtoend.cluster.test_renewal import RENEWAL, until
+from endtoend.command import provd
 from endtoend.recovery.faulty_programs import held
 from endtoend.steps.faults import install
 from endtoend.updates.small_clusters import SHUT_DOWN, run, running, with_gpu
@@ -159,3 +161,21 @@ async def test_a_wait_shows_its_reason_at_once(tmp_path):
             state.ha_resources[0].state = "started"
         await until(world, "ended_at")
         assert (await world.call("GET", RENEWAL))["renewal"]["waiting"] is None
+
+
+@pytest.mark.simulated
+@pytest.mark.parametrize("flag", ["--unpin-kernel", "--dismiss"])
+async def test_a_repair_that_needs_a_restart_names_commands_that_end_the_step(tmp_path, flag):
+    async with cluster_with(tmp_path, 3, members=2) as (world, [machine], [host]):
+        path = f"/api/hosts/{host['id']}"
+        offer_updates(machine.root, KERNEL)
+        break_kernel(machine.root, Defect.NO_NETWORK)
+        await run(world, f"{path}/update", outcome="failed")
+        install_kernel(machine.root, newer := "6.17.9-1-pve")
+        refusal = (await world.call("GET", f"{path}/leftovers"))["cannot_repair"]
+        [command] = re.findall(f"`provd ([^`]*{flag}[^`]*)`", refusal)
+        is_restart = "restart" in command.split()
+        done = await provd(*command.split(), *["-y", "--wait"] * is_restart, config=world.lab.configuration)
+        assert done.status == 0, done
+        assert (await world.call("GET", f"{path}/leftovers"))["leftovers"] == []
+        assert running_kernel(machine.root) == (newer if is_restart else FIRST_KERNEL)
