@@ -13,6 +13,9 @@ from provd.domain.text.wording import listed
 REPLICATION_SNAPSHOT = "__replicate_"
 """A job deletes each volume of its guest that the guest does not use, if it has a snapshot of that job."""
 
+MAY_STAY_OFF = "`provd status` says if a node has to stay off"
+"""It follows the advice to start a node in messages that do not know whether a job points at that node."""
+
 WITHOUT_PROVD = (
     "If HA has started the replica of a guest, first find its job to the dead node with `pvesr list`, and "
     "run `pvesr delete JOBID --force`, or it overwrites the newer data there. Save the volumes on that "
@@ -66,6 +69,12 @@ class PausedJob:
     options: tuple[Line, ...] = ()
     """For `pvesr create-local-job`."""
 
+    def is_same_as(self, existing: ReplicationJob, guest_node: str) -> bool:
+        """Whether an existing job with its ID is this one, and not a new one that has reused the ID."""
+        # provd can stop between its record and the removal. Such a job is still there, and can turn around.
+        has_turned = not existing.is_active and self.target == guest_node
+        return not self.is_removed or has_turned or existing.target == self.target
+
 
 @frozen(kw_only=True)
 class PausedReplication:
@@ -102,26 +111,22 @@ class PausedReplication:
         """Return the record with the targets that its jobs need now, after the guest or its jobs changed.
 
         A removed job to the guest's own node turns around, as a real one does. A job that the owner has
-        deleted, or replaced with a new one, is left out.
+        deleted, or replaced with a new one, is left out. One that is only marked for removal stays.
         """
-        ordered = {job.id for job in self.jobs if job.stays_removed}
-        targets = {job.id: job.target for job in existing if not job.removing or job.id in ordered}
-        # provd can stop between its record and the removal. Such a job is still there, and can turn around.
-        inactive = {job.id for job in existing if not job.is_active}
-        taken_ids = {job.id for job in existing} | {job.id for job in self.jobs}
-        taken_nodes = {guest_node, *targets.values()}
+        live = {job.id: job for job in existing}
         jobs, missing = [], []
         for job in self.jobs:
-            has_turned = job.id in inactive and job.target == guest_node
-            if job.id in targets and (not job.is_removed or has_turned or targets[job.id] == job.target):
-                jobs.append(evolve(job, target=targets[job.id]))
+            if (now := live.get(job.id)) and job.is_same_as(now, guest_node):
+                jobs.append(evolve(job, target=now.target, stays_removed=now.removing))
             elif job.is_removed:
                 missing.append(job)
-        for job in sorted(missing, key=lambda job: job.target in taken_nodes):
+        taken_ids = {*live, *(job.id for job in self.jobs)}
+        taken_nodes = {guest_node, *(job.target for job in jobs)}
+        taken_nodes.update(job.target for job in existing if not job.removing)
+        for job in sorted(missing, key=lambda job: (job.target in taken_nodes, job.stays_removed)):
             if free := [node for node in (job.target, *self.nodes) if node not in taken_nodes]:
                 unused = (name for number in count() if (name := f"{self.vmid}-{number}") not in taken_ids)
-                is_reused = any(other.id == job.id for other in existing)
-                jobs.append(evolve(job, id=next(unused) if is_reused else job.id, target=free[0]))
+                jobs.append(evolve(job, id=next(unused) if job.id in live else job.id, target=free[0]))
                 taken_ids.add(jobs[-1].id)
                 taken_nodes.add(free[0])
         return evolve(self, jobs=tuple(sorted(jobs, key=lambda job: job.id)))

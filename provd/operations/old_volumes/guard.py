@@ -97,7 +97,7 @@ class ReplicationGuard:
                 await attempt(vmid, partial(self.remove_jobs, vmid))
 
         async with trio.open_nursery() as nursery:
-            for vmid in sorted({job.guest for job in jobs}):
+            for vmid in sorted({job.guest for job in view.jobs or ()}):
                 nursery.start_soon(pause, vmid)
         if errors:
             raise ClusterFailed("; ".join(sorted(errors)))
@@ -262,7 +262,8 @@ class ReplicationGuard:
         async with self._locks[vmid]:
             view = await ClusterView.read(self.admin) if self._is_unrecorded(vmid) else None
             if view is not None and (guest := await self._guest(view, vmid)):
-                jobs = [evolve(job, disabled=False) for job in view.jobs_of(vmid) if job.disabled]
+                staying = (job for job in view.jobs_of(vmid) if not job.removing)
+                jobs = [evolve(job, disabled=False) for job in staying if job.disabled]
                 for host in self.fleet.store.read(partial(records.listed_on, vmid=vmid))[:1]:
                     await self.fleet.change(partial(records.record_pause, host, guest, jobs))
 

@@ -406,13 +406,16 @@ async def test_a_removal_that_waits_for_the_dead_node_does_not_delete_its_newer_
 
 
 @pytest.mark.simulated
-async def test_a_waiting_removal_does_not_run_while_the_owner_restores_the_guest(tmp_path):
+@pytest.mark.parametrize("is_paused_first", [False, True])
+async def test_a_waiting_removal_does_not_run_while_the_owner_restores_the_guest(tmp_path, is_paused_first):
     async with replicated(tmp_path) as lab:
         await lab.die()
-        assert run_program(lab.world.cluster.machine_root("pve1"), "pvesr", "delete", "100-1") == 0
         lab.take_over("pve2")
         with lab.world.cluster.edit() as state:
             state.guests[0].config["lock"] = "create"
+        if is_paused_first:
+            await lab.until_targets(pve1=False, pve3=False)
+        assert lab.type("pvesr delete 100-1") == 0
         await lab.until_targets()
         await lab.world.power_on_member(lab.machine)
         lab.run_jobs()
