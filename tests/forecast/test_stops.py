@@ -236,10 +236,10 @@ async def test_ha_needs_quorum_and_disks_to_restart_provd(lab, size, home, stora
 
 
 @pytest.mark.parametrize(
-    ("home", "services", "is_named"),
-    [("pve3", [NAS], True), ("pve3", [NAS, PROVD], False), ("pve1", [NAS], False), ("pve3", [], False)],
+    ("home", "services", "severities"),
+    [("pve3", [NAS], ["obstacle"]), ("pve3", [NAS, PROVD], ["note"]), ("pve1", [NAS], []), ("pve3", [], [])],
 )
-async def test_a_replica_that_ha_starts_while_provd_is_down_is_named(lab, home, services, is_named):  # noqa: F811
+async def test_a_replica_that_ha_starts_while_provd_is_down_is_named(lab, home, services, severities):  # noqa: F811
     lab.guest(NAS, on="tank")
     lab.replicate(NAS, 1)
     lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
@@ -247,7 +247,8 @@ async def test_a_replica_that_ha_starts_while_provd_is_down_is_named(lab, home, 
     lab.survey = evolve(lab.survey, ha_services=started)
     lab.own = evolve(lab.own, guest=evolve(OWN, node=home))
     stops = (await lab.look()).scenarios[0].stops
-    assert [effect.guests for effect in stops if effect.name == "unwatched replica"] == [(NAS,)] * is_named
+    named = [(effect.guests, effect.severity) for effect in stops if "unwatched replica" in effect.name]
+    assert named == [((NAS,), severity) for severity in severities]
 
 
 @pytest.mark.parametrize(

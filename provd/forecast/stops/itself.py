@@ -28,14 +28,23 @@ def of_provd(own: OwnFacts, downtime: Downtime) -> Iterator[Effect]:
 
 def of_unwatched_replicas(own: OwnFacts, downtime: Downtime, replicas: Collection[int]) -> Iterator[Effect]:
     """Yield that nothing pauses the jobs of the guests whose `replicas` HA starts while provd is down."""
+    node = downtime.node
     if replicas and own.stops_in(downtime):
-        node = downtime.node
         yield Effect(
             name=UNWATCHED,
-            severity=Severity.NOTE,
+            severity=Severity.OBSTACLE,
             message=f"HA starts the replica of {downtime.names(replicas)} while provd is down. If {node} "
             f"returned first, replication would overwrite the newer data on {node}.",
             advice=f"{OUTLIVE_THE_NODE} Until then, recover provd before you start {node} again.",
+            guests=tuple(sorted(replicas)),
+        )
+    elif replicas and own.guest is not None and own.guest.vmid in downtime.restarted:
+        yield Effect(
+            name="briefly unwatched replica",
+            severity=Severity.NOTE,
+            message=f"HA starts the replica of {downtime.names(replicas)} while provd restarts. If {node} "
+            f"returned in that moment, replication would overwrite the newer data on {node}.",
+            advice="To rule that out, run provd outside the cluster.",
             guests=tuple(sorted(replicas)),
         )
 
