@@ -5,7 +5,7 @@ mode, expected votes and the clean-up, Proxmox VE 9 only has command line tools,
 """
 
 from base64 import b64decode
-from collections.abc import AsyncIterator, Mapping, Sequence
+from collections.abc import AsyncIterator, Collection, Mapping, Sequence
 from contextlib import AsyncExitStack, asynccontextmanager, suppress
 from functools import partial
 
@@ -114,10 +114,10 @@ class ClusterAdmin:
         return await _cluster_of(await reach(password, avoid={avoid}))
 
     async def overview(
-        self,
+        self, avoid: Collection[str] = ()
     ) -> tuple[Cluster, Sequence[Guest], Sequence[HaService], Sequence[ReplicationJob]]:
         """All from one member. Without quorum, each search for a member also waits for the dead ones."""
-        reached = await self._connection.reach_again()
+        reached = await self._connection.reach_again(avoid=avoid)
         cluster, member = await _cluster_of(reached), reached.member
         services, permissions = await read_ha_services(member, reached.status.ha_reply), SharedAnswers()
         guests = await read_guests(member, permissions)
@@ -179,8 +179,9 @@ class ClusterAdmin:
         member, permissions = await self._reader(password, avoid), SharedAnswers()
         return await read_replication(member, await read_guests(member, permissions), permissions)
 
-    async def jobs_without_run(self, node: str) -> Mapping[str, bool]:
-        return await read_jobs_without_run(await self._reader(None), node)
+    async def jobs_without_run(self, node: str, avoid: Collection[str] = ()) -> Mapping[str, bool]:
+        member, _ = await self._connection.reader(avoid=avoid)
+        return await read_jobs_without_run(member, node)
 
     async def affinities(self, password: Secret | None) -> Mapping[int, Affinity]:
         return await read_affinities(await self._reader(password))

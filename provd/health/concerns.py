@@ -251,13 +251,15 @@ def _of_node(report: NodeReport) -> Concern:
 def _of_all(reports: Collection[NodeReport]) -> Concern:
     """The node that was saved last has the newest configuration of the cluster."""
     first = max(reports, key=lambda one: one.saved_at.timestamp() if one.saved_at else 0)
+    warning = " ".join(one.warning for one in reports if one.warning)
+    action = way_back(first.host, first.reading, warning=warning)
     if first.reading.contact is Contact.UNKNOWN:
         message = f"provd cannot check the nodes: {first.reading.refusal}."
-        return Concern(name=Status.UNKNOWN, message=message, action=CHECK_CLUSTER, report=first, event=None)
+        return Concern(name=Status.UNKNOWN, message=message, action=action, report=first, event=None)
     return Concern(
         name=Status.OFFLINE,
         message=f"None of the {len(reports)} nodes answers. Check their power, and provd's network.",
-        action=way_back(first.host, first.reading),
+        action=action,
         host=first.host,
         report=first,
         event=None,

@@ -12,11 +12,13 @@ from attrs import define, evolve, field
 from provd.cluster.changes import ClusterAdmin
 from provd.domain.cluster.cluster import ReplicationJob, Survey
 from provd.domain.errors import ClusterFailed
+from provd.domain.health import Contact, Reading
 from provd.domain.rescue.replication import WITHOUT_PROVD
 from provd.operations.old_volumes.suspects import FENCED, find_suspects
 from provd.preflight.replacement.witnesses import ClusterView
 
 READ_SECONDS = 10.0
+_MAY_BE_OFF = (Contact.OFFLINE, Contact.SILENT, Contact.UNKNOWN)
 
 
 @define(eq=False)
@@ -27,46 +29,73 @@ class StartWarnings:
     _by_node: Mapping[str, str] = field(init=False, factory=dict)
     """It is empty for a node whose jobs are harmless, and missing for one that provd could not check."""
 
-    def of(self, node: str, survey: Survey | None) -> str:
-        """Return the warning for an offline node, or nothing if it may be started."""
-        if node in self._by_node:
-            return self._by_node[node]
+    def of(self, node: str, contact: Contact, survey: Survey | None) -> str:
+        """Return the warning for a node, or nothing if it may be started."""
+        if node in self._by_node or contact is not Contact.OFFLINE:
+            return self._by_node.get(node, "")
         jobs = survey.replication if survey is not None else None
         if jobs is not None and not any(job.involves(node) for job in jobs):
             return ""
         return f"provd has not checked the replication to {node}. Do so before you start it. {WITHOUT_PROVD}"
 
-    async def update(self, offline: Collection[str], survey: Survey | None) -> bool:
+    async def update(self, readings: Mapping[str, Reading], survey: Survey | None) -> bool:
         """Look at the jobs, and return whether a warning has changed. A failure ends no warning."""
-        before, found = self._by_node, dict.fromkeys(offline, "")
-        if offline and (survey is None or survey.replication != ()):
-            found = {node: warning for node in offline if (warning := before.get(node))}
+        before = self._by_node
+        away = [node for node, reading in readings.items() if reading.contact in _MAY_BE_OFF]
+        found = {node: warning for node in away if (warning := before.get(node))}
+        offline = [node for node in away if readings[node].contact is Contact.OFFLINE]
+        if _has_no_jobs(survey, offline):
+            found |= dict.fromkeys(offline, "")
+        elif offline:
             with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed):
-                found |= await _read(self.admin)
+                found |= await _read(self.admin, offline)
         self._by_node = found
         return found != before
 
 
-async def _read(admin: ClusterAdmin) -> dict[str, str]:
+def _has_no_jobs(survey: Survey | None, offline: Collection[str]) -> bool:
+    """Whether a survey has found no replication job since these nodes went offline."""
+    if survey is None or survey.cluster is None or survey.replication != ():
+        return False
+    return set(offline) <= {node.lower() for node in survey.cluster.offline}
+
+
+async def _read(admin: ClusterAdmin, offline: Collection[str]) -> dict[str, str]:
     """Return the warning of each offline node that provd can judge. Raises `ClusterFailed`."""
-    view = await ClusterView.read(admin)
-    if view.cluster is None:
+    view = await ClusterView.read(admin, avoid=offline)
+    if (cluster := view.cluster) is None:
         return {}
-    if not view.cluster.quorate:  # HA then begins no recovery, and the node may bring the quorum back.
+    if not cluster.quorate:  # HA then begins no recovery, and the node may bring the quorum back.
         view = evolve(view, services=[service for service in view.services if service.state in FENCED])
     jobs = view.jobs or ()
     suspects, errors = await find_suspects(admin, view, jobs)
-    needs_key = "" if admin.key is not None else " It needs `provd cluster connect` for that."
     warnings = {}
-    for node in view.cluster.offline:
-        if own := [job for job in jobs if job.id in suspects and job.involves(node)]:
-            warnings[node.lower()] = (
-                f"Leave {node} off until provd has paused the replication that can overwrite newer data "
-                f"there.{needs_key} {_other_way(node, own)}"
-            )
+    for node in cluster.offline:
+        own = [job for job in jobs if job.id in suspects and job.involves(node)]
+        if own and cluster.quorate:
+            warnings[node.lower()] = _until_paused(node, own, has_key=admin.key is not None)
+        elif own:
+            warnings[node.lower()] = _without_quorum(node, own)
         elif not errors:
             warnings[node.lower()] = ""
     return warnings
+
+
+def _without_quorum(node: str, jobs: Sequence[ReplicationJob]) -> str:
+    """Return a warning that lets the owner decide, because the quorum may need this very node."""
+    guests = " or ".join(map(str, sorted({job.guest for job in jobs})))
+    return (
+        f"Leave {node} off if guest {guests} ran there when {node} failed. Replication can overwrite its "
+        f"newer data, and provd cannot pause that without quorum. Otherwise you can start {node}."
+    )
+
+
+def _until_paused(node: str, jobs: Sequence[ReplicationJob], *, has_key: bool) -> str:
+    needs_key = "" if has_key else " It needs `provd cluster connect` for that."
+    return (
+        f"Leave {node} off until provd has paused the replication that can overwrite newer data there."
+        f"{needs_key} {_other_way(node, jobs)}"
+    )
 
 
 def _other_way(node: str, jobs: Sequence[ReplicationJob]) -> str:

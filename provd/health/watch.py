@@ -98,11 +98,16 @@ class NodeWatch:
             found = self.fleet.store.read(partial(nodes.reports, unsaved=self._in_memory))
         # The survey after a rescue counts at once, not only after the next look.
         offline = {
-            name: evolve(one, reading=self._as_surveyed(name, one.reading), warning=self._warning(name))
+            name: evolve(one, reading=self._as_surveyed(name, one.reading))
             for name, one in found.items()
             if one.reading.contact is Contact.OFFLINE
         }
-        return {**found, **offline} if offline else found
+        warned = {
+            name: evolve(offline.get(name, one), warning=warning)
+            for name, one in found.items()
+            if one.reading.contact is not Contact.ONLINE and (warning := self._warning(name, one.reading))
+        }
+        return {**found, **offline, **warned} if offline or warned else found
 
     def standing(self) -> Iterator[NewActivity]:
         """What was notified and still holds, for a target that has missed it."""
@@ -213,12 +218,11 @@ class NodeWatch:
                 await self._read_warnings()
             return is_seen or lacks_only_quorum(old.values()) != lacks_only_quorum(new.values())
 
-    def _warning(self, name: str) -> str:
-        return self._warnings.of(name, self._survey)
+    def _warning(self, name: str, reading: Reading) -> str:
+        return self._warnings.of(name, reading.contact, self._survey)
 
     async def _read_warnings(self) -> None:
-        offline = [name for name, reading in self._current().items() if reading.contact is Contact.OFFLINE]
-        if await self._warnings.update(offline, self._survey):
+        if await self._warnings.update(self._current(), self._survey):
             self.fleet.page_signal.notify()
 
     async def _accept_certificate(self, member: RememberedMember) -> bool:
@@ -287,7 +291,7 @@ def _after_poll(
     known: Collection[str],
     excused: Collection[str],
     at: datetime,
-    warning_of: Callable[[str], str],
+    warning_of: Callable[[str, Reading], str],
 ) -> tuple[dict[str, Reading], list[NewActivity]]:
     best = found.best
     listed = [node.name.lower() for node in best.status.nodes] if best is not None else known
@@ -307,8 +311,7 @@ def _after_poll(
             )
             reading = evolve(reading, announced=None)
         elif is_missed and was_missed and _is_news(reading, health.status, at):
-            warning = warning_of(name) if reading.contact is Contact.OFFLINE else ""
-            notes.append(_activity(name, host, _missed(host, reading, health, warning)))
+            notes.append(_activity(name, host, _missed(host, reading, health, warning_of(name, reading))))
             reading = evolve(reading, announced=health.status)
         elif is_missed != was_missed and not reading.expected:  # Open pages follow the activity.
             notes.append(_activity(name, host, (Event.NODE_SEEN, Level.INFO, health.message)))

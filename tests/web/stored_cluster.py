@@ -88,9 +88,8 @@ async def see(parts: Parts, guests: Sequence[Guest] | None = None, *, dead: Sequ
     )
     snapshot, at = snapshot_of(*names), now()
     cluster = evolve(snapshot.survey.cluster, name="homelab").with_off(dead)
-    survey = evolve(
-        snapshot.survey, at=at, cluster=cluster, guests=listed, releases=dict.fromkeys(names, "9.1.4")
-    )
+    releases = dict.fromkeys(names, "9.1.4")
+    survey = evolve(snapshot.survey, at=at, cluster=cluster, guests=listed, releases=releases, replication=())
     parts.cluster_monitor.last = evolve(snapshot, at=at, survey=survey, settled=survey)
     before = parts.store.read(node_readings.everyone)
     readings = {

@@ -28,7 +28,7 @@ async def find_suspects(
     asked = {job.guest for job in jobs if to_online_nodes or job.target not in view.online}
     for source in sorted({job.source for job in jobs if job.guest in asked}.intersection(view.online)):
         try:
-            runs_now = await admin.jobs_without_run(source)
+            runs_now = await admin.jobs_without_run(source, view.cluster.offline if view.cluster else ())
         except ClusterFailed as exc:
             errors.append(str(exc))
             continue

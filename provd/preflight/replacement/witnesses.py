@@ -1,7 +1,7 @@
 """The running members, and questions to them. A question that hangs does not hold up or spoil another."""
 
 from collections import defaultdict
-from collections.abc import Awaitable, Callable, Hashable, Iterable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Collection, Hashable, Iterable, Mapping, Sequence
 from datetime import datetime
 from functools import partial
 from typing import Any, Self, TypeVar, cast
@@ -58,10 +58,10 @@ class ClusterView:
         )
 
     @classmethod
-    async def read(cls, admin: ClusterAdmin) -> Self:
-        """Raises `ClusterFailed`."""
+    async def read(cls, admin: ClusterAdmin, avoid: Collection[str] = ()) -> Self:
+        """Ask a member that is not in `avoid`. Raises `ClusterFailed`."""
         at = now()
-        cluster, guests, services, jobs = await admin.overview()
+        cluster, guests, services, jobs = await admin.overview(avoid)
         return cls(
             at=at,
             cluster=cluster,

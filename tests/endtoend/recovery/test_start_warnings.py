@@ -118,12 +118,29 @@ async def test_a_job_that_has_turned_is_found_without_quorum(tmp_path):
         await take_over_without_provd(lab)
         await lab.world.member_down("pve1")
         await lab.world.start()
-        assert "Start pve3" not in await until_health(lab, lambda text: "Leave pve3 off" in text)
+        advice = await until_health(lab, lambda text: "Leave pve3 off if guest 100 ran there" in text)
+        assert ("Start pve3" in advice, "Otherwise you can start pve1" in advice) == (False, True)
+        await lab.world.member_up("pve1")
+        await until_health(lab, lambda text: "Leave pve3 off" not in text)
+        await check_that_the_newest_data_outlives_the_start(lab)
+
+
+@pytest.mark.simulated
+async def test_a_warning_stays_when_no_node_answers(tmp_path):
+    async with replicated(tmp_path) as lab:
+        await take_over_without_provd(lab)
+        await lab.world.member_down("pve1")
+        await lab.world.start()
+        await until_health(lab, lambda text: "Leave pve3 off" in text)
+        await lab.world.member_down("pve2")
+        await until_health(lab, lambda text: "None of the 3 nodes" in text)
+        for text in (await lab.provd("status", status=3), (await lab.world.client.get("/hosts/1")).text):
+            assert ("Leave pve3 off" in text, "Start pve3" in text) == (True, False)
 
 
 @pytest.mark.simulated
 async def test_jobs_that_provd_cannot_check_are_left_to_the_owner(tmp_path, monkeypatch):
-    async def fail(_admin, node):
+    async def fail(_admin, node, _avoid):
         await trio.lowlevel.checkpoint()
         raise ClusterFailed(f"{node} does not answer")
 

@@ -16,7 +16,7 @@ from provd.preflight.rescue.decide import decide
 from provd.store.cluster import forecasts, node_readings
 from provd.web.hosts.outage_rows import planned_rows
 from provd.web.http import auth
-from web.page_lab import EVIL, Page, get, host_in, html
+from web.page_lab import EVIL, Page, get, host_in, html, snapshot_of
 from web.recovery.made_up import AT, homelab
 from web.stored_cluster import open_cluster, see
 
@@ -29,6 +29,8 @@ async def show(parts, contact=Contact.OFFLINE, other=Contact.ONLINE, guests=GUES
     readings |= {"pve1": Reading(contact=other)} if other else {}
     await parts.store.write(lambda db: node_readings.replace_all(db, readings))
     await parts.store.write(lambda db: forecasts.replace_all(db, homelab()))
+    survey = evolve((snapshot := snapshot_of("pve1")).survey, cluster=None, replication=())
+    parts.cluster_monitor.last = evolve(snapshot, survey=survey)
     page = Page(await html(parts, f"/hosts/{host.id}"))
     assert len(page.all("id")) == len(set(page.all("id")))
     return page
