@@ -13,6 +13,7 @@ from provd.domain.cluster.cluster import Guest
 from provd.domain.cluster.placement import Placement, Way
 from provd.domain.cluster.sit_out import SitOut
 from provd.domain.operations import Guests
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.domain.text.wording import counted, listed
 
 MOVE_FIRST = "Select “Migrate its guests” (`--migrate-guests`)."
@@ -132,7 +133,7 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
         message = f"provd could not ask {name} whether its guests can migrate."
         check = unknown("guests", message, str(facts.migrations), advice)
     elif absence.purpose is Purpose.REBUILD and not facts.is_online:
-        advice = "Start it, so that they can migrate. If it is dead, replace it instead."
+        advice = f"Start it, so that they can migrate. If it is dead, replace it instead. {MAY_STAY_OFF}."
         message = f"{name} is offline, and a rebuild would erase the local disks of its guests: {names}."
         check = blocked("guests", message, evidence, advice)
     elif absence.purpose is Purpose.REBUILD and not absence.is_due:
@@ -145,7 +146,7 @@ def _not_moved(absence: Absence, facts: AbsenceFacts, left: Sequence[Guest]) -> 
             advice if facts.targets else NO_TARGET,
         )
     elif not facts.is_online:
-        advice = "Start it, so that its guests can migrate."
+        advice = f"Start it, so that its guests can migrate. {MAY_STAY_OFF}."
         if absence.purpose is Purpose.REMOVAL:
             advice += " Or remove it without erasing its disks."
         check = blocked("guests", f"{name} is offline and has guests: {names}.", evidence, advice)

@@ -10,6 +10,7 @@ from provd.cluster.status.qdevice import without_vote
 from provd.domain.checks import Check, blocked, impossible, ok, unknown, waiting, warning
 from provd.domain.cluster.cluster import Cluster, Survey
 from provd.domain.cluster.quorum import Quorum, quorum_without
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.domain.text.wording import listed
 
 NO_QUORUM = "fencing"
@@ -119,7 +120,7 @@ def quorum(absence: Absence, facts: AbsenceFacts) -> Check | None:
 
 def regain_quorum(cluster: Cluster) -> str:
     missing = listed([*cluster.offline, *([] if cluster.qdevice_online else ["the QDevice"])])
-    advice = f"Bring {missing or 'nodes'} back until `pvecm status` says Quorate: Yes."
+    advice = f"Bring {missing or 'nodes'} back until `pvecm status` says Quorate: Yes. {MAY_STAY_OFF}."
     return f"{advice} Replace a node that is dead." if cluster.offline else advice
 
 
@@ -199,7 +200,7 @@ def _loss(found: Quorum, absence: Absence, facts: AbsenceFacts, rest: Cluster) -
     if found is Quorum.MEMBERS_OFFLINE:
         return (
             f"{_are(rest.offline)} offline",
-            f"Bring {listed(rest.offline)} back first, or replace a dead one.",
+            f"Bring {listed(rest.offline)} back first, or replace a dead one. {MAY_STAY_OFF}.",
         )
     if found is Quorum.QDEVICE_OFFLINE:
         return "the QDevice is offline", f"Bring the QDevice back, or {REMOVE_QDEVICE}"

@@ -9,6 +9,7 @@ from attrs import frozen
 
 from provd.domain.cluster.cluster import Survey
 from provd.domain.cluster.renewal import Turn
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.store import leftovers
 
 _AT_REST = ("started", "stopped", "disabled", "ignored")
@@ -29,7 +30,7 @@ def troubles(survey: Survey) -> Iterator[Trouble]:
     if (cluster := survey.cluster) is None or not cluster.quorate:
         yield Trouble("quorum", "the cluster has no quorum", "Look at `pvecm status`")
     for name in cluster.offline if cluster is not None else ():
-        yield Trouble(f"offline {name}", f"{name} is offline", f"Start {name}", name)
+        yield Trouble(f"offline {name}", f"{name} is offline", f"Start {name}. {MAY_STAY_OFF}", name)
     if cluster is not None and cluster.qdevice_votes and not cluster.qdevice_online:
         yield Trouble("qdevice", "the QDevice is not connected", "Start corosync-qnetd on its server")
     if survey.ha_maintenance is None or survey.ha_services is None:

@@ -6,6 +6,7 @@ from provd.domain.checks import Check, Result
 from provd.domain.cluster.fates import MissingRoom
 from provd.domain.forecast.result import Effect, GuestForecast, Severity, Way
 from provd.domain.rescue.plan import PlannedGuest, RescuePlan
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.domain.text.wording import listed
 from provd.forecast.assumption import Death
 from provd.preflight.replacement.checks import QUORUM, run_replacement_checks
@@ -72,7 +73,7 @@ def of_quorum(death: Death, plan: RescuePlan) -> Iterator[Effect]:
         message += f" The QDevice fails with {death.node}."
         advice = _MOVE_QDEVICE
     elif missing := [*before.offline, *([] if before.qdevice_online else ["the QDevice"])]:
-        advice = f"Bring {listed(missing)} back."
+        advice = f"Bring {listed(missing)} back. {MAY_STAY_OFF}."
     elif len({one.votes for one in before.nodes}) > 1:
         advice = "Give each node one vote in corosync.conf. With an even number of nodes, add a QDevice."
     else:

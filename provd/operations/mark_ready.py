@@ -11,6 +11,7 @@ from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host, HostId
 from provd.domain.lifecycle import Fact, State
 from provd.domain.operations import Outcome
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.operations import inventory_outbox
 from provd.operations.kinds.repair import REPAIRS
 from provd.operations.leftovers import list_not_done, unpin_if_restored
@@ -63,7 +64,7 @@ class ReadyMarker:
             return f"provd could not check the host: {exc}"
         node = cluster.node(host.hostname) if cluster is not None else None
         if node is None or not node.online:
-            advice = "start it and try again. If it is dead, replace it"
+            advice = f"start it and try again. If it is dead, replace it. {MAY_STAY_OFF}"
             if node is None:
                 advice = "it is not listed there. Repeat its rebuild, replacement or addition"
                 if self.fleet.store.read(lambda db: cannot_be_added_again(db, host.id)):

@@ -6,6 +6,7 @@ from provd.absence import conditions
 from provd.absence.sit_out.checks import LEFT_OUT
 from provd.domain.checks import Check, Result, impossible, ok, warning
 from provd.domain.cluster.move import Move
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.preflight.checks import (
     ceph,
     cluster,
@@ -38,7 +39,7 @@ def others(facts: Facts) -> Check | None:
     if facts.rest is None or not facts.rest.offline:
         return None
     message = f"The replacement needs all other nodes, but these are offline: {listed(facts.rest.offline)}."
-    return impossible("members", message, advice="Start them first, or replace a dead one.")
+    return impossible("members", message, advice=f"Start them first, or replace a dead one. {MAY_STAY_OFF}.")
 
 
 CHECKS = (

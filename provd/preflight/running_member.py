@@ -14,6 +14,7 @@ from provd.domain.cluster.updates import Outlook, Updates
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.hosts import HostId
 from provd.domain.operations import Guests
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.domain.text.wording import duration
 from provd.preflight.checks.own_machine import check_provd
 from provd.preflight.collect import Preflight
@@ -233,7 +234,9 @@ def running_member(facts: Facts) -> Check:
         return impossible("member", "provd has no SSH key for the cluster.", advice=advice)
     if not facts.member.online:
         return impossible(
-            "member", f"{name} is offline.", advice="Start it, and check again. If it is dead, replace it."
+            "member",
+            f"{name} is offline.",
+            advice=f"Start it, and check again. If it is dead, replace it. {MAY_STAY_OFF}.",
         )
     if not facts.cluster.quorate:
         return impossible("member", "The cluster has no quorum.", advice=regain_quorum(facts.cluster))

@@ -107,7 +107,8 @@ def remove_dead(lab, said):
 
 
 STEPS = {
-    r"If that is impossible, read.*": remove_dead,
+    r"If the votes cannot come back, read.*": remove_dead,
+    r"`provd status`": lambda _lab, _: False,  # It only informs.
     r"`(--migrate-guests)`": option(Purpose.REBUILD),
     r"`(--restart-guests)`": option(Purpose.REBUILD, Purpose.RESTART, Purpose.MAINTENANCE),
     r"`(--shut-down-guests)`": option(Purpose.RESTART),

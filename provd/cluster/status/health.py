@@ -203,7 +203,7 @@ def judge_members(cluster: Cluster) -> Iterator[Check]:
         yield warning(
             "members",
             f"{name} is offline.",
-            advice="Start it, unless `provd status` says to leave it off. If it runs, check its network and "
+            advice="Start it, unless `provd status` warns against it. If it runs, check its network and "
             "corosync. If it is dead, run "
             f"`provd host rescue {name.lower()}` for its guests, then `provd host replace {name.lower()}`.",
         )

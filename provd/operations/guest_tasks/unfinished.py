@@ -12,6 +12,7 @@ from provd.cluster.replace.remains import output_of
 from provd.cluster.transfer_progress import read_progress, restore_probe
 from provd.domain.activity import Event, Level
 from provd.domain.errors import ClusterFailed, Incomplete, SshFailed
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.operations.going_home.record import forget_move
 from provd.operations.guest_tasks.looks import run_on_member
 from provd.operations.guest_tasks.restore import left_volumes
@@ -44,7 +45,9 @@ async def settle(context: Context, move: UnfinishedMove) -> None:
     admin, vmid = context.services.admin, move.guest.vmid
     cluster = await admin.cluster(None)
     if not cluster.quorate:
-        raise ClusterFailed(f"the cluster has no quorum to clean up. Start {move.target} if it is off")
+        raise ClusterFailed(
+            f"the cluster has no quorum to clean up. Start {move.target} if it is off. {MAY_STAY_OFF}"
+        )
     target = cluster.node(move.target)
     if is_online := target is not None and target.online:
         said = await output_of(partial(run_on_member, context, move.target), moves.settle_command(move))

@@ -4,6 +4,7 @@ from provd.cluster.status.machine import RUNNING_SYSTEM
 from provd.cluster.status.risks import Risks
 from provd.domain.checks import Check, blocked, ok, unknown, warning
 from provd.domain.cluster.cluster import Survey
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.preflight.facts import Facts, listed
 
 
@@ -13,7 +14,8 @@ def system(facts: Facts) -> Check | None:
     if not facts.member.online:
         message = f"{facts.name} is offline, so provd cannot look for backups and key files on its disks."
         advice = (
-            "If it still starts, start it and check again. If it is dead, replace it from its saved settings."
+            "If it still starts, start it and check again. If it is dead, replace it from its saved "
+            f"settings. {MAY_STAY_OFF}."
         )
         return warning("system", message, advice=advice)
     if not facts.credentials.ssh_key:

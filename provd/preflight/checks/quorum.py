@@ -4,6 +4,7 @@ from provd.absence.quorum import after_others, in_maintenance, regain_quorum
 from provd.domain.checks import Check, impossible, ok, warning
 from provd.domain.cluster.quorum import Quorum, quorum_with_newcomer
 from provd.domain.cluster.snapshot import Membership
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.preflight.facts import Facts, listed
 
 
@@ -43,6 +44,7 @@ def joining(facts: Facts) -> Check | None:
                 f"The cluster would lose its quorum while {name} joins: "
                 f"{f'offline: {offline}' if offline else 'a vote is missing'}.",
                 votes,
-                f"Bring {offline or 'more nodes'} back first, or replace a dead one. Remove a node that is "
-                "gone for good with `pvecm delnode NAME`: it must never start in this network again.",
+                f"Bring {offline or 'more nodes'} back first, or replace a dead one. {MAY_STAY_OFF}. "
+                "Remove a node that is gone for good with `pvecm delnode NAME`: it must never start in this "
+                "network again.",
             )

@@ -17,6 +17,7 @@ from provd.domain.errors import ClusterFailed, Conflict
 from provd.domain.hosts import Host
 from provd.domain.rescue.home import RescuedGuest
 from provd.domain.rescue.names import dated
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.preflight.going_home.belongings import Home, is_same_guest, mapping_of, paths_of, volumes_of
 from provd.preflight.going_home.route import unmarked_mounts
 from provd.preflight.replacement.witnesses import ClusterView, NoAnswer, T, Witnesses, each, run_on
@@ -57,9 +58,10 @@ async def look_at(admin: ClusterAdmin, host: Host, guests: Sequence[RescuedGuest
     member = view.cluster.node(host.hostname) if view.cluster is not None else None
     if view.cluster is None or member is None or not member.online:
         advice = f"{'Start it, or use' if member else 'Use'} `provd host replace {host.hostname}`"
+        advice += f". {MAY_STAY_OFF}" if member else ""
         raise Conflict(f"{host.hostname} is not online in the cluster. {advice}")
     if not view.cluster.quorate:
-        raise Conflict("the cluster has no quorum. Start its other nodes")
+        raise Conflict(f"the cluster has no quorum. Start its other nodes. {MAY_STAY_OFF}")
     node, lines = member.name, [line for one in guests for line in one.left]
     vmids = (*(one.vmid for one in guests), *(one.vmid for one in view.guests))
     configs = {one.vmid: one for one in _said(await witnesses.ask([node], remains.read_guests, node, vmids))}

@@ -18,6 +18,7 @@ from provd.domain.cluster.placement import Placement, Way, plan_return
 from provd.domain.cluster.servers import Servers
 from provd.domain.errors import ClusterFailed, SshFailed
 from provd.domain.rescue.home import RescuedGuest
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.domain.text.wording import listed
 from provd.preflight.going_home import route
 from provd.preflight.going_home.belongings import Belongings, belongings
@@ -107,7 +108,7 @@ class Planner:
         trip = Trip(guest=guest, stored=stored, belongings=belongings(guest, stored, home))
         lock = stored.config.settings.get("lock")
         if stored.node not in self.look.view.online:
-            advice = f"start it, or use `provd host rescue {stored.node.lower()}`"
+            advice = f"start it, or use `provd host rescue {stored.node.lower()}`. {MAY_STAY_OFF}"
             return evolve(trip, obstacle=f"{stored.node} is offline: {advice}")
         if why := self.closed.get(stored.node.lower()) or self.closed.get(home.node.lower()):
             return evolve(trip, obstacle=why)

@@ -20,6 +20,7 @@ from provd.domain.disks.selection import DiskList, DiskSelection
 from provd.domain.forecast.words import ask_forecast
 from provd.domain.machines.hardware import Disk
 from provd.domain.machines.power import PowerState
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.domain.text.wording import capitalized, duration
 from provd.preflight.checks import installation, reach
 from provd.preflight.checks.ceph import packages
@@ -151,7 +152,7 @@ def has_quorum(name: str, cluster: Cluster, *, may_lower: bool) -> Check:
         return ok(QUORUM, f"The cluster has quorum without {name}.", votes)
     rest = cluster.without_node(name)
     if not (lowered := votes_to_lower(cluster, name)):
-        advice = f"Bring {_missing(name, cluster) or 'more votes'} back."
+        advice = f"Bring {_missing(name, cluster) or 'more votes'} back. {MAY_STAY_OFF}."
         return impossible(QUORUM, "The cluster has no quorum.", votes, advice)
     survivors = listed([node.name for node in rest.nodes])
     message = (
@@ -187,7 +188,7 @@ def _start_or_remove(name: str, cluster: Cluster) -> str:
         afterwards = "each dead node. Without a new QDevice, two nodes lose their quorum if either one fails"
     steps = (f"`{regain}` and `{one}`" for one in removals)
     return (
-        f"Bring {_missing(name, cluster)} back. If that is impossible, read "
+        f"Bring {_missing(name, cluster)} back. {MAY_STAY_OFF}. If the votes cannot come back, read "
         "`provd manual replace`, and switch all offline nodes off: their old systems must never "
         f"start in this network again. On a surviving node, run {', then at once '.join(steps)}. "
         "HA resets it after a minute without quorum. "
@@ -206,7 +207,8 @@ def new_key(facts: ReplacementFacts) -> Check | None:
         return blocked(
             "corosync key",
             f"These nodes are offline, and would miss the new corosync key: {offline}.",
-            advice=f"Start them first. Otherwise they stay out of the cluster until you repair {facts.name}.",
+            advice=f"Start them first. Otherwise they stay out of the cluster until you repair {facts.name}. "
+            f"{MAY_STAY_OFF}.",
         )
     if facts.cluster.qdevice_votes:
         return warning(

@@ -7,6 +7,7 @@ from attrs import evolve
 from provd.domain.checks import Check, impossible, warning
 from provd.domain.cluster.cluster import Cluster
 from provd.domain.cluster.quorum import RESET_VOTES, after_restart, regain_command
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.preflight.facts import listed
 from provd.preflight.replacement.checks import QUORUM, has_quorum
 from provd.preflight.replacement.old_machine import votes_to_lower
@@ -47,7 +48,8 @@ def _by_hand(name: str, cluster: Cluster) -> str:
     """provd cannot tell whether the other missing votes serve a part of the cluster that it does not see."""
     others = [*cluster.without_node(name).offline, *([] if cluster.qdevice_online else ["the QDevice"])]
     return (
-        f"Bring {listed(others) or 'more votes'} back. If that is impossible, switch "
+        f"Bring {listed(others) or 'more votes'} back. {MAY_STAY_OFF}. "
+        "If the votes cannot come back, switch "
         f"{listed(cluster.offline)} off, run `{regain_command(cluster)}` on a node that runs, and start the "
         "rescue again. HA may then start guests of the offline nodes. Read `provd manual rescue` first."
     )

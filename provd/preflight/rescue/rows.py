@@ -10,6 +10,7 @@ from provd.domain.cluster.fates import RESTORE_BY_HAND, GuestRemains, Place, in_
 from provd.domain.cluster.placement import Placement
 from provd.domain.cluster.servers import HOLD_DATA, Proof
 from provd.domain.rescue.plan import BackupChoice, PlannedGuest, RescueRequest, Source, Verdict, real_losses
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.domain.text.untrusted_json import one_line
 from provd.domain.text.wording import listed
 from provd.preflight.rescue.facts import RescueFacts, Stranded
@@ -31,7 +32,7 @@ def settled(one: Stranded, request: RescueRequest) -> PlannedGuest | None:
     if one.vmid in request.leave_out:
         return _row(one, Verdict.LEFT_OUT, "HA still tries to recover it." if guest.is_in_hands_of_ha else "")
     if guest.has_moved and not guest.is_node_online:
-        advice = f"Start that node, or run `provd host rescue {guest.node.lower()}`."
+        advice = f"Start that node, or run `provd host rescue {guest.node.lower()}`. {MAY_STAY_OFF}."
         return _row(one, Verdict.CANNOT_COME, f"It is on {guest.node}, which is offline too.", advice)
     if (lock := one.stored.config.settings.get("lock")) not in (None, "create", "suspended", *STALE_LOCKS):
         message = f"It has the lock `{one_line(lock or '')}`, so its disks may be half changed."

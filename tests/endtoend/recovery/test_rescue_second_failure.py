@@ -14,6 +14,7 @@ from endtoend.recovery.test_guest_tasks import guest
 from endtoend.recovery.test_only_node_advice import until
 from endtoend.recovery.test_rescue_path import container, died_with, owed, rescue, share
 from endtoend.updates.small_clusters import running
+from provd.domain.rescue.replication import MAY_STAY_OFF
 from provd.operations.guest_tasks import unfinished
 
 
@@ -26,7 +27,7 @@ async def planned(world, name):
 async def advised(world):
     """The commands that the plan names about the quorum."""
     check = await planned(world, "quorum")
-    return re.findall(r"`([^`]+)`", f"{check['message']} {check['advice']}")
+    return re.findall(r"`([^`]+)`", f"{check['message']} {check['advice']}".replace(MAY_STAY_OFF, ""))
 
 
 async def at_console(world, command):
