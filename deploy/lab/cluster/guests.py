@@ -76,6 +76,8 @@ def pvesh(machine: Machine, words: list[str]) -> int:
 def start_all(machine: Machine, vmids: list[str] | None = None, *, force: bool = False) -> list[str]:
     """Start the guests with `onboot`, those of HA only if `vmids` names them. Returns the failures."""
     state, node, failures = cluster_of(machine).read(), machine.read().hostname, []
+    if vmids is None and node not in state.nodes:  # It was removed while it was off, and waits for a quorum.
+        return []
     managed = {one.sid.partition(":")[2] for one in state.ha_resources}
     for guest in _in_start_order(state):
         vmid = str(guest.vmid)
