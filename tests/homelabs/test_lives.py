@@ -11,7 +11,7 @@ from homelabs.test_seeds import seeds_in
 
 
 @pytest.mark.simulated
-@pytest.mark.parametrize("seed", seeds_in(os.environ.get("PROVD_HOMELABS", "1-4")))
+@pytest.mark.parametrize("seed", seeds_in(os.environ.get("PROVD_HOMELABS", "1-4,1101")))
 async def test_the_invariants_hold(tmp_path, seed):
     print(home := draw_for_life(seed))
     async with build(tmp_path, home) as site:

@@ -228,6 +228,7 @@ class Cluster:
         if state.name is not None:
             content = corosync_conf(state).encode()
             replace_file(self.pve / "corosync.conf", content)
+            replace_file(self.pve / ".members", _member_list(state).encode())
             for name, node in state.nodes.items():
                 if node.root is not None:
                     machine = Machine(Path(node.root))
@@ -256,6 +257,15 @@ class Cluster:
 @lru_cache(maxsize=1)
 def _load_shared(document: bytes) -> ClusterState:
     return ClusterState.load(json.loads(document))
+
+
+def _member_list(state: ClusterState) -> str:
+    """Return the `nodelist` of /etc/pve/.members, as a node with quorum sees it."""
+    rows = ",\n".join(
+        f'  "{name}": {{ "id": {node.nodeid}, "online": {int(node.online)} }}'
+        for name, node in state.nodes.items()
+    )
+    return f'{{\n"nodelist": {{\n{rows}\n  }}\n}}\n'
 
 
 def _voters(state: ClusterState) -> set[str]:

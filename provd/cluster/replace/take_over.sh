@@ -16,7 +16,10 @@ flock -w 30 9 || refuse "an earlier restore of it still runs"
 [ "$(cksum <"$old")" = "$checksum" ] || refuse "its configuration has just changed"
 [ "$old" = "$new" ] || [ ! -e "$new" ] || refuse "$new exists"
 # A node starts its guests as soon as it has quorum, and provd's last look is one login old.
-! grep -qs "\"$dead\": {.*\"online\": 1" "$pve/.members" || refuse "$dead is online again"
+if [ -n "$dead" ]; then
+    members=$(cat "$pve/.members") || refuse "it is unknown whether $dead is online again"
+    ! echo "$members" | grep -q "\"$dead\": {.*\"online\": 1" || refuse "$dead is online again"
+fi
 mkdir -p "${new%/*}" || exit
 
 move() { [ "$old" = "$new" ] || mv "$old" "$new"; }
