@@ -33,8 +33,7 @@ class StartWarnings:
         """Return the warning for a node, or nothing if it may be started."""
         if node in self._by_node or contact is not Contact.OFFLINE:
             return self._by_node.get(node, "")
-        jobs = survey.replication if survey is not None else None
-        if jobs is not None and not any(job.involves(node) for job in jobs):
+        if _has_no_job(node, survey):
             return ""
         return f"provd has not checked the replication to {node}. Do so before you start it. {WITHOUT_PROVD}"
 
@@ -44,20 +43,21 @@ class StartWarnings:
         away = [node for node, reading in readings.items() if reading.contact in _MAY_BE_OFF]
         found = {node: warning for node in away if (warning := before.get(node))}
         offline = [node for node in away if readings[node].contact is Contact.OFFLINE]
-        if _has_no_jobs(survey, offline):
+        if all(_has_no_job(node, survey) for node in offline):
             found |= dict.fromkeys(offline, "")
-        elif offline:
+        else:
             with trio.move_on_after(READ_SECONDS), suppress(ClusterFailed):
                 found |= await _read(self.admin, offline)
         self._by_node = found
         return found != before
 
 
-def _has_no_jobs(survey: Survey | None, offline: Collection[str]) -> bool:
-    """Whether a survey has found no replication job since these nodes went offline."""
-    if survey is None or survey.cluster is None or survey.replication != ():
+def _has_no_job(node: str, survey: Survey | None) -> bool:
+    """Whether a survey has found no replication job from or to a node since that node went offline."""
+    if survey is None or survey.cluster is None or survey.replication is None:
         return False
-    return set(offline) <= {node.lower() for node in survey.cluster.offline}
+    saw_it_offline = node in map(str.lower, survey.cluster.offline)
+    return saw_it_offline and not any(job.involves(node) for job in survey.replication)
 
 
 async def _read(admin: ClusterAdmin, offline: Collection[str]) -> dict[str, str]:

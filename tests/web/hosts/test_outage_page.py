@@ -29,7 +29,10 @@ async def show(parts, contact=Contact.OFFLINE, other=Contact.ONLINE, guests=GUES
     readings |= {"pve1": Reading(contact=other)} if other else {}
     await parts.store.write(lambda db: node_readings.replace_all(db, readings))
     await parts.store.write(lambda db: forecasts.replace_all(db, homelab()))
-    survey = evolve((snapshot := snapshot_of("pve1")).survey, cluster=None, replication=())
+    snapshot = snapshot_of("pve1", "pve3")
+    nodes = tuple(evolve(node, online=node.name != "pve3") for node in snapshot.survey.cluster.nodes)
+    cluster = evolve(snapshot.survey.cluster, nodes=nodes, quorate=more.get("quorate", True))
+    survey = evolve(snapshot.survey, cluster=cluster, replication=())
     parts.cluster_monitor.last = evolve(snapshot, survey=survey)
     page = Page(await html(parts, f"/hosts/{host.id}"))
     assert len(page.all("id")) == len(set(page.all("id")))
