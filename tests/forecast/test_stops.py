@@ -237,15 +237,22 @@ async def test_ha_needs_quorum_and_disks_to_restart_provd(lab, size, home, stora
 
 @pytest.mark.parametrize(
     ("home", "services", "severities"),
-    [("pve3", [NAS], ["obstacle"]), ("pve3", [NAS, PROVD], ["note"]), ("pve1", [NAS], []), ("pve3", [], [])],
+    [
+        ("pve3", [NAS], ["obstacle"]),
+        ("pve3", [NAS, PROVD], ["note"]),
+        ("pve1", [NAS], []),
+        ("pve3", [], []),
+        pytest.param(None, [NAS], [], id="outside the cluster, as advised"),
+    ],
 )
 async def test_a_replica_that_ha_starts_while_provd_is_down_is_named(lab, home, services, severities):  # noqa: F811
     lab.guest(NAS, on="tank")
     lab.replicate(NAS, 1)
-    lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
+    if home:
+        lab.guest(PROVD, "net0: name=eth0,hwaddr=BC:24:11:00:00:99", on="nas", node=home)
     started = tuple(HaService(sid=f"ct:{vmid}", node="pve3", state="started") for vmid in services)
     lab.survey = evolve(lab.survey, ha_services=started)
-    lab.own = evolve(lab.own, guest=evolve(OWN, node=home))
+    lab.own = evolve(lab.own, guest=home and evolve(OWN, node=home))
     stops = (await lab.look()).scenarios[0].stops
     named = [(effect.guests, effect.severity) for effect in stops if "unwatched replica" in effect.name]
     assert named == [((NAS,), severity) for severity in severities]

@@ -9,11 +9,12 @@ import trio
 
 from deploy.lab.cluster import contents
 from deploy.lab.cluster.state import HaResource
+from endtoend.command import provd
 from endtoend.recovery.test_old_volumes import DISK, replicated
 from endtoend.world import patch_daemons
 from provd.cluster.changes import ClusterAdmin
 from provd.domain.errors import ClusterFailed
-from provd.domain.rescue.replication import WITHOUT_PROVD
+from provd.domain.rescue.replication import MAY_STAY_OFF, WITHOUT_PROVD
 from provd.recovery.authority import OUTDATED, CheckedAuthority
 
 
@@ -120,6 +121,9 @@ async def test_a_job_that_has_turned_is_found_without_quorum(tmp_path):
         await lab.world.start()
         advice = await until_health(lab, lambda text: "Leave pve3 off if guest 100 ran there" in text)
         assert ("Start pve3" in advice, "Otherwise you can start pve1" in advice) == (False, True)
+        refused = await provd("host", "rescue", "pve3", "--dry-run", config=lab.world.lab.configuration)
+        assert MAY_STAY_OFF in refused.err
+        assert "Leave pve3 off" in await lab.provd("status", status=3)
         await lab.world.member_up("pve1")
         await until_health(lab, lambda text: "Leave pve3 off" not in text)
         await check_that_the_newest_data_outlives_the_start(lab)
