@@ -9,7 +9,7 @@ from attrs import frozen
 from provd.domain.checks import Check, unknown
 from provd.system.installation import log_command
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.doctor.runner")
 
 
 @frozen(kw_only=True)

@@ -9,7 +9,7 @@ from provd.store.database import now
 from provd.web.daemon_parts import Parts
 from provd.web.updates.pending import pending_of
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.web.navigation")
 
 
 def counts(parts: Parts, known: Mapping[str, int] | None = None) -> Mapping[str, int]:

@@ -36,7 +36,7 @@ from provd.netboot.neighbours import Neighbours
 from provd.netboot.udp import Datagram
 from provd.system.rate_limit import RateLimit
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.netboot.dhcp.server")
 
 LARGEST_DATAGRAM = 2048
 """Read limit in bytes, above the maximum that a client may send."""

@@ -21,7 +21,7 @@ from provd.netboot.tftp.transfer import Outcome, Read, Transfer, run_transfer
 from provd.netboot.udp import Datagram, open_udp, receive
 from provd.system.rate_limit import RateLimit
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.netboot.tftp.server")
 
 Address = tuple[str, int]
 OnPacket = Callable[[Address, Address, bytes], None]

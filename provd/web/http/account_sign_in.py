@@ -24,7 +24,7 @@ from provd.store.cluster import accounts
 from provd.web.http.attempts import Attempts
 from provd.web.http.auth import Authenticator
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.web.http.account_sign_in")
 
 REFUSAL_SECONDS = 3.5
 """The least time for a refusal. A node takes 3 s, and an account without a role must look the same."""

@@ -14,7 +14,7 @@ from provd.system.rate_limit import RateLimit
 from provd.web.http.auth import COOKIE, Authenticator
 from provd.web.http.server import LOCAL_USER
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.web.http.anonymous_limit")
 
 App = Callable[[Scope, ASGIReceiveCallable, ASGISendCallable], Coroutine[Any, Any, None]]
 

@@ -24,7 +24,7 @@ from provd.store.database import Db, Store, now
 from provd.store.host_changes import Change, Fleet
 from provd.system.rate_limit import RateLimit
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.web.http.auth")
 
 TOKEN_PREFIX = "provd_"  # noqa: S105  # lets secret scanners and people recognise one
 COOKIE = "provd_session"

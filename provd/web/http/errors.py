@@ -26,7 +26,7 @@ from provd.domain.errors import (
 )
 from provd.system.rate_limit import RateLimit
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.web.http.errors")
 
 STATUS: Mapping[type[ProvdError], int] = {
     NotFound: 404,

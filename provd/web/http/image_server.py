@@ -27,7 +27,7 @@ from provd.web.http.connection_limit import ConnectionLimit, Slot, open_listener
 from provd.web.http.image_responses import Content, Reply, parse_target, refusal, reply_to
 from provd.web.http.sendfile import CutOff, Sender, open_parts
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.web.http.image_server")
 
 Address = tuple[str, int]
 

@@ -32,7 +32,7 @@ from provd.web.http.connection_limit import SIGN_IN
 from provd.web.http.errors import problem, refusal
 from provd.web.http.server import LOCAL_USER
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.web.http.request_security")
 
 KIB = 1024
 BODY_SECONDS = 20

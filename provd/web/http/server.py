@@ -45,7 +45,7 @@ from provd.system.local_socket import connected_user
 from provd.web.http.connection_limit import SIGN_IN, ConnectionLimit, Slot, open_listeners, plain_address
 from provd.web.http.tls import TlsStream, open_stream
 
-log = logging.getLogger(__name__)
+log = logging.getLogger("provd.web.http.server")
 
 Address = tuple[str, int]
 LOOPBACK: Address = ("127.0.0.1", 0)
